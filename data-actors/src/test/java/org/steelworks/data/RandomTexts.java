@@ -5,7 +5,7 @@ import java.util.Random;
 
 /** Generates random Unicode texts, mixed with fragments that trigger the operators and readers. */
 public final class RandomTexts {
-    private static final String SPICES =
+    private static final String SPECIAL_CHARS =
             "&;#<>\u001B[m@.:/()-_ \n\r\t\u0000\u001A\u0085\u2028\u3000\uFEFF\uFFFD\uD800\uDC00wWaZ0\\{}\"'|*\u00C3\u00A2\u20AC\u0153\u00C2\u00A9\u00D1\u0420\u0432\u0402";
 
     private static final List<String> FRAGMENTS = List.of(
@@ -54,23 +54,23 @@ public final class RandomTexts {
     public static String of(Random random, int codePoints) {
         StringBuilder out = new StringBuilder(codePoints);
         // Like a real text, it takes most characters from one Unicode block.
-        int[] home = BLOCKS.get(random.nextInt(BLOCKS.size()));
+        int[] mainBlock = BLOCKS.get(random.nextInt(BLOCKS.size()));
         while (out.length() < codePoints) {
             switch (random.nextInt(8)) {
-                case 0, 1 -> out.append(SPICES.charAt(random.nextInt(SPICES.length())));
+                case 0, 1 -> out.append(SPECIAL_CHARS.charAt(random.nextInt(SPECIAL_CHARS.length())));
                 case 2 -> out.append(FRAGMENTS.get(random.nextInt(FRAGMENTS.size())));
-                case 3 -> out.appendCodePoint(inside(BLOCKS.get(random.nextInt(BLOCKS.size())), random));
+                case 3 -> out.appendCodePoint(randomCodePoint(BLOCKS.get(random.nextInt(BLOCKS.size())), random));
                 case 4 -> {
                     int from = random.nextInt(out.length() + 1);
                     out.append(out, from, Math.min(out.length(), from + random.nextInt(12)));
                 }
-                default -> out.appendCodePoint(inside(home, random));
+                default -> out.appendCodePoint(randomCodePoint(mainBlock, random));
             }
         }
         return out.toString();
     }
 
-    private static int inside(int[] block, Random random) {
+    private static int randomCodePoint(int[] block, Random random) {
         return block[0] + random.nextInt(block[1] - block[0]);
     }
 }

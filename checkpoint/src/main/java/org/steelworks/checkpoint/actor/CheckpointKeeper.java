@@ -117,7 +117,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
 
     private final CheckpointPublisher publisher;
     private final LedgerGate ledger;
-    private final Map<String, PartWritten> early = new LinkedHashMap<>();
+    private final Map<String, PartWritten> earlyGroups = new LinkedHashMap<>();
     private long earlyStep = -1;
     private Save save;
     private long dropped;
@@ -167,7 +167,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         long step = begin.facts().step();
         if (save != null) {
             if (step != save.step()) {
-                forgetEarly(step);
+                dropEarlyGroups(step);
                 discard(step);
             }
             Reason reason = ReasonCode.SAVE_IN_FLIGHT.of(save.step(), waitingFor());
@@ -176,9 +176,9 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         }
         save = new Save(begin);
         if (earlyStep == step) {
-            early.values().forEach(this::accept);
+            earlyGroups.values().forEach(this::accept);
         }
-        forgetEarly(step);
+        dropEarlyGroups(step);
         askLedgerWhenComplete();
         return this;
     }
@@ -187,8 +187,8 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         BucketGroup group = written.group();
         boolean ahead = save == null || group.step() > save.step();
         if (ahead && group.step() >= earlyStep) {
-            keepEarly(written);
-        } else if (!concerns(group.step())) {
+            bufferEarlyGroup(written);
+        } else if (!isSaving(group.step())) {
             drop("a group of member " + group.member() + " for step " + group.step());
         } else if (accept(written)) {
             askLedgerWhenComplete();
@@ -210,16 +210,16 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         return save.groups.put(member, written.group()) == null;
     }
 
-    private void keepEarly(PartWritten written) {
+    private void bufferEarlyGroup(PartWritten written) {
         String member = written.group().member();
         if (written.group().step() > earlyStep) {
-            early.clear();
+            earlyGroups.clear();
             earlyStep = written.group().step();
         }
-        PartWritten kept = early.get(member);
-        boolean room = kept == null && early.size() < MAX_EARLY_GROUPS;
-        if (room || (kept != null && kept.generation() <= written.generation())) {
-            early.put(member, written);
+        PartWritten kept = earlyGroups.get(member);
+        boolean hasCapacity = kept == null && earlyGroups.size() < MAX_EARLY_GROUPS;
+        if (hasCapacity || (kept != null && kept.generation() <= written.generation())) {
+            earlyGroups.put(member, written);
         } else {
             drop("an early group of member " + member + " of generation " + written.generation());
         }
@@ -229,13 +229,13 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         if (!save.missing().isEmpty()) {
             return;
         }
-        Save asking = save;
+        Save pendingSave = save;
         getContext()
                 .pipeToSelf(
-                        ledger.durableThrough(asking.step()),
+                        ledger.durableThrough(pendingSave.step()),
                         (through, failure) -> failure == null
-                                ? new LedgerDurable(asking, through)
-                                : new LedgerFailed(asking, String.valueOf(failure.getMessage())));
+                                ? new LedgerDurable(pendingSave, through)
+                                : new LedgerFailed(pendingSave, String.valueOf(failure.getMessage())));
     }
 
     private Behavior<Command> onLedgerDurable(LedgerDurable durable) {
@@ -278,7 +278,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     private Behavior<Command> onPartFailed(PartFailed failed) {
-        if (concerns(failed.step()) && failed.generation() == save.begin.generation()) {
+        if (isSaving(failed.step()) && failed.generation() == save.begin.generation()) {
             fail(ReasonCode.PART_FAILED.of(failed.member(), failed.reason()));
         } else {
             drop("the failure of member " + failed.member() + " for step " + failed.step() + " of generation "
@@ -288,13 +288,13 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     private Behavior<Command> onAbandon(Abandon abandon) {
-        if (concerns(abandon.step())) {
+        if (isSaving(abandon.step())) {
             long step = save.step();
             getContext().getLog().info("the checkpoint of step {} is abandoned: {}", step, abandon.reason());
             discard(step);
             answer(new Abandoned(step, abandon.reason()));
         } else {
-            forgetEarly(abandon.step());
+            dropEarlyGroups(abandon.step());
             discard(abandon.step());
         }
         return this;
@@ -312,7 +312,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         return missing.isEmpty() ? "the ledger" : "members " + missing;
     }
 
-    private boolean concerns(long step) {
+    private boolean isSaving(long step) {
         return save != null && save.step() == step;
     }
 
@@ -343,15 +343,15 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     /** Drops the buffered groups of this step or an earlier one. */
-    private void forgetEarly(long step) {
+    private void dropEarlyGroups(long step) {
         if (earlyStep <= step) {
-            early.clear();
+            earlyGroups.clear();
             earlyStep = -1;
         }
     }
 
-    private void drop(String what) {
+    private void drop(String description) {
         dropped++;
-        getContext().getLog().debug("dropped {}; {} messages dropped so far", what, dropped);
+        getContext().getLog().debug("dropped {}; {} messages dropped so far", description, dropped);
     }
 }

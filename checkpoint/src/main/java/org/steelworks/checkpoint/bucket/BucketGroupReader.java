@@ -60,9 +60,9 @@ public final class BucketGroupReader implements Closeable {
      */
     public void check(BucketEntry entry, StatePart part, ByteBuffer scratch) throws IOException {
         DigestStream digest = new DigestStream();
-        for (long first = 0; first < entry.partBytes(); first += scratch.capacity()) {
-            scratch.clear().limit((int) Math.min(scratch.capacity(), entry.partBytes() - first));
-            readRange(entry, part, first, scratch);
+        for (long offset = 0; offset < entry.partBytes(); offset += scratch.capacity()) {
+            scratch.clear().limit((int) Math.min(scratch.capacity(), entry.partBytes() - offset));
+            readRange(entry, part, offset, scratch);
             digest.put(scratch.flip());
         }
         requireChecksum(entry, part, digest.digest());
@@ -79,14 +79,14 @@ public final class BucketGroupReader implements Closeable {
     /**
      * Reads a byte range of one part without verifying it. The caller must have verified the checkpoint.
      *
-     * @param first the byte offset within the part
+     * @param offset the byte offset within the part
      */
-    public void readRange(BucketEntry entry, StatePart part, long first, ByteBuffer out) throws IOException {
-        if (first < 0 || first + out.remaining() > entry.partBytes()) {
-            throw new IllegalArgumentException("bytes " + first + " to " + (first + out.remaining())
+    public void readRange(BucketEntry entry, StatePart part, long offset, ByteBuffer out) throws IOException {
+        if (offset < 0 || offset + out.remaining() > entry.partBytes()) {
+            throw new IllegalArgumentException("bytes " + offset + " to " + (offset + out.remaining())
                     + " are not inside a part of " + entry.partBytes() + " bytes");
         }
-        input(entry.file()).read(entry.position(part) + first, out);
+        input(entry.file()).read(entry.position(part) + offset, out);
     }
 
     /** Returns the named checkpoint file, opening it on first use. */
@@ -105,21 +105,21 @@ public final class BucketGroupReader implements Closeable {
 
     @Override
     public void close() throws IOException {
-        IOException first = null;
+        IOException firstFailure = null;
         for (Store.Input input : inputs.values()) {
             try {
                 input.close();
             } catch (IOException e) {
-                if (first == null) {
-                    first = e;
+                if (firstFailure == null) {
+                    firstFailure = e;
                 } else {
-                    first.addSuppressed(e);
+                    firstFailure.addSuppressed(e);
                 }
             }
         }
         inputs.clear();
-        if (first != null) {
-            throw first;
+        if (firstFailure != null) {
+            throw firstFailure;
         }
     }
 }

@@ -54,8 +54,8 @@ public record BucketGroupWriter(Store store) {
         } catch (IOException | RuntimeException e) {
             try {
                 store.delete(path);
-            } catch (IOException left) {
-                e.addSuppressed(left);
+            } catch (IOException deleteFailure) {
+                e.addSuppressed(deleteFailure);
             }
             throw e;
         }

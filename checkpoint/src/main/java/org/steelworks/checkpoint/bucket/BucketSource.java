@@ -15,11 +15,11 @@ public interface BucketSource {
     }
 
     /**
-     * Calls {@code use} once with the bucket's state at the checkpoint's step. Each buffer holds
+     * Calls {@code consumer} once with the bucket's state at the checkpoint's step. Each buffer holds
      * {@code bucket.length()} little-endian fp32 values. The bytes must stay unchanged (pinned) until this method
      * returns.
      *
-     * @throws IOException if {@code use} throws it, or if the state is no longer available
+     * @throws IOException if {@code consumer} throws it, or if the state is no longer available
      */
-    void lend(Bucket bucket, Use use) throws IOException;
+    void lend(Bucket bucket, Use consumer) throws IOException;
 }

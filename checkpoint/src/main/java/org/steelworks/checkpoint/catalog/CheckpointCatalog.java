@@ -52,7 +52,7 @@ public record CheckpointCatalog(Store store) {
 
     /** All published folders, oldest first, with manifests read and file sizes checked. */
     public List<Listing> list() throws IOException {
-        return publishedSteps().stream().map(this::look).toList();
+        return publishedSteps().stream().map(this::inspect).toList();
     }
 
     /** The steps of all published folders. Reads no manifest. */
@@ -71,12 +71,12 @@ public record CheckpointCatalog(Store store) {
      * Returns the metadata of the newest complete checkpoint that matches the filter. Older manifests are not read,
      * because each lists all shards.
      */
-    public Optional<CheckpointFacts> newest(Predicate<CheckpointFolder> wanted) throws IOException {
+    public Optional<CheckpointFacts> newest(Predicate<CheckpointFolder> filter) throws IOException {
         return publishedSteps().descendingSet().stream()
-                .map(this::look)
+                .map(this::inspect)
                 .filter(Listing::complete)
                 .map(Listing::checkpoint)
-                .filter(wanted)
+                .filter(filter)
                 .findFirst()
                 .map(checkpoint -> checkpoint.manifest().facts());
     }
@@ -100,34 +100,34 @@ public record CheckpointCatalog(Store store) {
      * Finds the newest checkpoint that the run can resume from and verifies all its checksums. The result's reason
      * lists the skipped checkpoints.
      */
-    public Recovery recover(RecoveryRule.Wanted wanted) throws IOException {
-        return recover(wanted, Long.MAX_VALUE);
+    public Recovery recover(RecoveryRule.Wanted requirements) throws IOException {
+        return recover(requirements, Long.MAX_VALUE);
     }
 
-    /** Finds the checkpoint to resume from among steps up to {@code last}, inclusive. */
-    public Recovery recover(RecoveryRule.Wanted wanted, long last) throws IOException {
-        return recover(wanted, last, new CheckpointVerdicts());
+    /** Finds the checkpoint to resume from among steps up to {@code maxStep}, inclusive. */
+    public Recovery recover(RecoveryRule.Wanted requirements, long maxStep) throws IOException {
+        return recover(requirements, maxStep, new CheckpointVerdicts());
     }
 
     /**
-     * Finds the checkpoint to resume from among steps up to {@code last}, reusing the verification results in
+     * Finds the checkpoint to resume from among steps up to {@code maxStep}, reusing the verification results in
      * {@code verdicts}.
      */
-    public Recovery recover(RecoveryRule.Wanted wanted, long last, CheckpointVerdicts verdicts) throws IOException {
+    public Recovery recover(RecoveryRule.Wanted requirements, long maxStep, CheckpointVerdicts verdicts) throws IOException {
         List<RecoveryRule.Candidate> seen = new ArrayList<>();
-        for (long step : publishedSteps().headSet(last, true).descendingSet()) {
-            Listing listing = look(step);
+        for (long step : publishedSteps().headSet(maxStep, true).descendingSet()) {
+            Listing listing = inspect(step);
             RecoveryRule.Candidate candidate = candidate(listing);
-            if (RecoveryRule.decide(List.of(candidate), wanted) instanceof RecoveryRule.Verify) {
+            if (RecoveryRule.decide(List.of(candidate), requirements) instanceof RecoveryRule.Verify) {
                 candidate = candidate.checked(verdicts.fault(listing.checkpoint()));
             }
             seen.add(candidate);
-            if (RecoveryRule.decide(seen, wanted) instanceof RecoveryRule.Take take) {
+            if (RecoveryRule.decide(seen, requirements) instanceof RecoveryRule.Take take) {
                 return new Recovery(listing.checkpoint(), take.exact(), false, take.reason());
             }
         }
-        RecoveryRule.Decision none = RecoveryRule.decide(seen, wanted);
-        return new Recovery(null, true, none instanceof RecoveryRule.Lost, none.reason());
+        RecoveryRule.Decision decision = RecoveryRule.decide(seen, requirements);
+        return new Recovery(null, true, decision instanceof RecoveryRule.Lost, decision.reason());
     }
 
     /**
@@ -149,11 +149,11 @@ public record CheckpointCatalog(Store store) {
         return cleared;
     }
 
-    /** Renames the checkpoints after step {@code last} so that they are no longer listed. Returns their new names. */
-    public List<String> setAside(long last) throws IOException {
+    /** Renames the checkpoints after step {@code maxStep} so that they are no longer listed. Returns their new names. */
+    public List<String> setAside(long maxStep) throws IOException {
         List<String> names = new ArrayList<>();
         for (Listing listing : list()) {
-            if (listing.step() > last) {
+            if (listing.step() > maxStep) {
                 String folder = CheckpointFacts.folder(listing.step());
                 String name = folder + DOUBTFUL;
                 if (store.exists(name)) {
@@ -179,12 +179,12 @@ public record CheckpointCatalog(Store store) {
         }
     }
 
-    private Listing look(long step) {
+    private Listing inspect(long step) {
         try {
             CheckpointFolder checkpoint = CheckpointFolder.open(store, CheckpointFacts.folder(step));
-            long said = checkpoint.manifest().facts().step();
-            if (said != step) {
-                return new Listing(step, null, "its manifest is for step " + said);
+            long manifestStep = checkpoint.manifest().facts().step();
+            if (manifestStep != step) {
+                return new Listing(step, null, "its manifest is for step " + manifestStep);
             }
             return new Listing(step, checkpoint, null);
         } catch (FormatException | IOException e) {

@@ -36,19 +36,19 @@ public final class CheckpointFolder {
      */
     public static CheckpointFolder open(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, Manifest.FILE);
-        String where = store.describe(path);
+        String location = store.describe(path);
         if (!store.exists(path)) {
-            throw new FormatException(where + " is missing: the checkpoint was never completed");
+            throw new FormatException(location + " is missing: the checkpoint was never completed");
         }
         byte[] bytes;
         try (Store.Input in = store.open(path)) {
             if (in.size() > ManifestText.MAX_BYTES) {
-                throw new FormatException(where + ": " + in.size() + " bytes are more than a manifest may have");
+                throw new FormatException(location + ": " + in.size() + " bytes are more than a manifest may have");
             }
             bytes = new byte[(int) in.size()];
             in.read(0, ByteBuffer.wrap(bytes));
         }
-        CheckpointFolder checkpoint = new CheckpointFolder(store, folder, ManifestText.parse(bytes, where));
+        CheckpointFolder checkpoint = new CheckpointFolder(store, folder, ManifestText.parse(bytes, location));
         checkpoint.checkFiles();
         return checkpoint;
     }

@@ -23,11 +23,11 @@ import org.steelworks.core.digest.Sha256;
  * <p>The weights-only hash covers just the names, zero bytes and weights. Data is read in 1 MiB chunks.
  */
 public final class CheckpointHash {
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
 
     private final CheckpointFolder checkpoint;
     private final MessageDigest digest = Sha256.digest();
-    private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
+    private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
 
     private CheckpointHash(CheckpointFolder checkpoint) {
         this.checkpoint = checkpoint;
@@ -36,7 +36,7 @@ public final class CheckpointHash {
     /** Hash of weights, moments, counters and data state, as lower-case hexadecimal. Verify the checkpoint first. */
     public static String ofState(CheckpointFolder checkpoint) throws IOException {
         CheckpointHash hash = new CheckpointHash(checkpoint);
-        hash.parameters(StatePart.values());
+        hash.hashParameters(StatePart.values());
         CheckpointFacts facts = checkpoint.manifest().facts();
         ByteBuffer counters = ByteBuffer.allocate(16).order(ByteOrder.LITTLE_ENDIAN);
         hash.digest.update(
@@ -48,11 +48,11 @@ public final class CheckpointHash {
     /** Hash of the weights alone, as lower-case hexadecimal. Verify the checkpoint first. */
     public static String ofWeights(CheckpointFolder checkpoint) throws IOException {
         CheckpointHash hash = new CheckpointHash(checkpoint);
-        hash.parameters(StatePart.WEIGHTS);
+        hash.hashParameters(StatePart.WEIGHTS);
         return Sha256.hex(hash.digest);
     }
 
-    private void parameters(StatePart... parts) throws IOException {
+    private void hashParameters(StatePart... parts) throws IOException {
         List<Manifest.ParameterEntry> byName =
                 new ArrayList<>(checkpoint.manifest().parameters());
         byName.sort((a, b) -> SafetensorsHeader.byCodePoint(a.name(), b.name()));
@@ -68,12 +68,12 @@ public final class CheckpointHash {
     }
 
     private void update(StateReader reader, Manifest.ParameterEntry parameter, StatePart part) throws IOException {
-        int most = PIECE_BYTES / Float.BYTES;
-        for (long first = 0; first < parameter.length(); first += most) {
-            int count = (int) Math.min(most, parameter.length() - first);
-            piece.clear().limit(count * Float.BYTES);
-            reader.read(parameter, part, first, piece);
-            digest.update(piece.flip());
+        int chunkElements = CHUNK_BYTES / Float.BYTES;
+        for (long first = 0; first < parameter.length(); first += chunkElements) {
+            int count = (int) Math.min(chunkElements, parameter.length() - first);
+            chunk.clear().limit(count * Float.BYTES);
+            reader.read(parameter, part, first, chunk);
+            digest.update(chunk.flip());
         }
     }
 }

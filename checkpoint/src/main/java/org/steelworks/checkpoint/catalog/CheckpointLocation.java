@@ -73,29 +73,29 @@ public final class CheckpointLocation {
      *
      * @param run the run's folder
      */
-    public static List<Whole> whole(Path run) throws IOException {
+    public static List<Whole> completeCheckpoints(Path run) throws IOException {
         List<Chapter> chapters = chapters(run);
-        List<Whole> whole = new ArrayList<>();
+        List<Whole> completeCheckpoints = new ArrayList<>();
         for (CheckpointCatalog.Listing listing : catalog(run).list()) {
             if (listing.complete()
                     && !CheckpointPublisher.superseded(
                             listing.checkpoint().manifest().facts(), chapters.get(chapters.size() - 1))) {
                 long chapter = chapters.stream()
-                        .filter(one -> one.step() < listing.step())
+                        .filter(candidate -> candidate.step() < listing.step())
                         .mapToLong(Chapter::number)
                         .max()
                         .orElse(1);
-                whole.add(new Whole(listing.step(), chapter));
+                completeCheckpoints.add(new Whole(listing.step(), chapter));
             }
         }
-        return whole;
+        return completeCheckpoints;
     }
 
     /** Returns the run's chapters. Scans the whole ledger only if there is more than one. */
     private static List<Chapter> chapters(Path run) throws IOException {
-        Chapter present = StepLedgerReader.chapter(new DirectoryStore(run), "");
-        if (present.number() == 1) {
-            return List.of(present);
+        Chapter currentChapter = StepLedgerReader.chapter(new DirectoryStore(run), "");
+        if (currentChapter.number() == 1) {
+            return List.of(currentChapter);
         }
         try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(run), "")) {
             return ledger.chapters();
@@ -125,27 +125,27 @@ public final class CheckpointLocation {
      */
     public static Found newest(Path path, Function<CheckpointFolder, String> check) throws IOException {
         List<CheckpointCatalog.Listing> listings = catalog(path).list();
-        Chapter present = Files.isDirectory(path.resolve(FOLDER))
+        Chapter currentChapter = Files.isDirectory(path.resolve(FOLDER))
                 ? StepLedgerReader.chapter(new DirectoryStore(path), "")
                 : Chapter.first(null);
-        List<String> passedOver = new ArrayList<>();
+        List<String> skipped = new ArrayList<>();
         for (int i = listings.size() - 1; i >= 0; i--) {
             CheckpointCatalog.Listing listing = listings.get(i);
             String fault = listing.complete() ? check.apply(listing.checkpoint()) : listing.fault();
             if (fault == null
                     && CheckpointPublisher.superseded(
-                            listing.checkpoint().manifest().facts(), present)) {
-                fault = "chapter " + present.number() + " began after step " + present.step() + " and superseded it";
+                            listing.checkpoint().manifest().facts(), currentChapter)) {
+                fault = "chapter " + currentChapter.number() + " began after step " + currentChapter.step() + " and superseded it";
             }
             if (fault == null) {
-                return new Found(listing.checkpoint(), passedOver);
+                return new Found(listing.checkpoint(), skipped);
             }
-            passedOver.add("step " + listing.step() + " was skipped: " + fault);
+            skipped.add("step " + listing.step() + " was skipped: " + fault);
         }
-        if (passedOver.isEmpty()) {
+        if (skipped.isEmpty()) {
             throw new NoSuchFileException(
                     path + ": holds no checkpoint; specify a run's folder or one with checkpoints");
         }
-        throw new FormatException(path + " holds no usable checkpoint: " + String.join("; ", passedOver));
+        throw new FormatException(path + " holds no usable checkpoint: " + String.join("; ", skipped));
     }
 }

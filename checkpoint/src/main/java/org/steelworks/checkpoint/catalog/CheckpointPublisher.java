@@ -56,8 +56,8 @@ public final class CheckpointPublisher {
      * Sets the current chapter. Checkpoints of earlier chapters that lie after its starting step are superseded: they
      * do not count towards retention and may be overwritten. May be called from any thread.
      */
-    public void chapter(Chapter present) {
-        chapter = present;
+    public void chapter(Chapter current) {
+        chapter = current;
     }
 
     private boolean superseded(CheckpointFacts facts) {
@@ -67,11 +67,11 @@ public final class CheckpointPublisher {
     /**
      * Returns whether a checkpoint belongs to an earlier chapter and lies after the current chapter's starting step.
      */
-    static boolean superseded(CheckpointFacts facts, Chapter present) {
-        return present.number() > 1
-                && present.fingerprint() != null
-                && facts.step() > present.step()
-                && !facts.fingerprint().equals(present.fingerprint());
+    static boolean superseded(CheckpointFacts facts, Chapter current) {
+        return current.number() > 1
+                && current.fingerprint() != null
+                && facts.step() > current.step()
+                && !facts.fingerprint().equals(current.fingerprint());
     }
 
     /**
@@ -105,9 +105,9 @@ public final class CheckpointPublisher {
     public Publication publish(CheckpointFacts facts, List<BucketGroup> groups, boolean timed) throws IOException {
         Manifest manifest = assemble(facts, groups);
         List<String> notes = new ArrayList<>();
-        if (!isThereAlready(manifest, notes)) {
+        if (!isAlreadyPublished(manifest, notes)) {
             String temporary = CheckpointFacts.temporaryFolder(facts.step());
-            removeStrangers(temporary, manifest.files().keySet());
+            removeUnexpectedFiles(temporary, manifest.files().keySet());
             AtomicPublish publish = new AtomicPublish(store);
             if (timed) {
                 publish.file(temporary, TIMED, new byte[0]);
@@ -117,7 +117,7 @@ public final class CheckpointPublisher {
             publish.folder("", temporary, facts.folder());
         }
         CheckpointFolder published = CheckpointFolder.open(store, facts.folder());
-        return new Publication(published, retain(published, notes), notes);
+        return new Publication(published, applyRetention(published, notes), notes);
     }
 
     /** Removes what members wrote for a step that will not be published. */
@@ -138,7 +138,7 @@ public final class CheckpointPublisher {
                         + facts.step() + " is being published");
             }
             for (BucketEntry entry : group.entries()) {
-                place(entry, group, plan, entries);
+                addEntry(entry, group, plan, entries);
             }
         }
         List<Integer> missing = new ArrayList<>();
@@ -155,20 +155,20 @@ public final class CheckpointPublisher {
         return Manifest.of(facts, Arrays.asList(entries));
     }
 
-    private static void place(BucketEntry entry, BucketGroup group, List<Bucket> plan, BucketEntry[] entries) {
+    private static void addEntry(BucketEntry entry, BucketGroup group, List<Bucket> plan, BucketEntry[] entries) {
         int ordinal = entry.bucket().ordinal();
-        String who = "member " + group.member() + ", bucket " + ordinal;
+        String context = "member " + group.member() + ", bucket " + ordinal;
         if (ordinal < 0 || ordinal >= entries.length || !plan.get(ordinal).equals(entry.bucket())) {
-            throw new FormatException(who + ": " + entry.bucket() + " is not in this model's bucket plan");
+            throw new FormatException(context + ": " + entry.bucket() + " is not in this model's bucket plan");
         }
         if (entries[ordinal] != null) {
             throw new FormatException(
-                    who + ": also written to " + entries[ordinal].file() + ": one primary per bucket");
+                    context + ": also written to " + entries[ordinal].file() + ": one primary per bucket");
         }
         entries[ordinal] = entry;
     }
 
-    private boolean isThereAlready(Manifest manifest, List<String> notes) throws IOException {
+    private boolean isAlreadyPublished(Manifest manifest, List<String> notes) throws IOException {
         String folder = manifest.facts().folder();
         if (!store.exists(folder)) {
             return false;
@@ -194,12 +194,12 @@ public final class CheckpointPublisher {
     }
 
     private static void requireSame(CheckpointFolder old, Manifest manifest) {
-        CheckpointFacts theirs = old.manifest().facts();
+        CheckpointFacts existingFacts = old.manifest().facts();
         boolean same =
-                theirs.equals(manifest.facts()) && checksums(old.manifest()).equals(checksums(manifest));
+                existingFacts.equals(manifest.facts()) && checksums(old.manifest()).equals(checksums(manifest));
         if (!same) {
             throw new FormatException(
-                    old.name() + " holds another valid checkpoint (recipe " + theirs.recipeDigest() + ", this run is "
+                    old.name() + " holds another valid checkpoint (recipe " + existingFacts.recipeDigest() + ", this run is "
                             + manifest.facts().recipeDigest() + "): move it away or set another checkpoint.dir");
         }
     }
@@ -208,16 +208,16 @@ public final class CheckpointPublisher {
         return manifest.buckets().stream().map(BucketEntry::checksums).toList();
     }
 
-    private void removeStrangers(String temporary, Set<String> expected) throws IOException {
-        Set<String> keepers = new HashSet<>(expected);
+    private void removeUnexpectedFiles(String temporary, Set<String> expected) throws IOException {
+        Set<String> expectedFiles = new HashSet<>(expected);
         for (String name : store.list(temporary)) {
-            if (!keepers.contains(name)) {
+            if (!expectedFiles.contains(name)) {
                 store.delete(AtomicPublish.join(temporary, name));
             }
         }
     }
 
-    private List<Long> retain(CheckpointFolder published, List<String> notes) throws IOException {
+    private List<Long> applyRetention(CheckpointFolder published, List<String> notes) throws IOException {
         long newest = published.manifest().facts().step();
         // Checkpoints after this step were skipped when the run resumed. They must not evict valid ones.
         List<RetentionRule.Published> known = new ArrayList<>();
@@ -251,9 +251,9 @@ public final class CheckpointPublisher {
      * Renames the folder before deleting it, so that a crash leaves a temporary folder instead of a broken checkpoint.
      */
     private void delete(String folder) throws IOException {
-        String doomed = folder + ".old.tmp";
-        store.delete(doomed);
-        store.rename(folder, doomed);
-        store.delete(doomed);
+        String renamed = folder + ".old.tmp";
+        store.delete(renamed);
+        store.rename(folder, renamed);
+        store.delete(renamed);
     }
 }

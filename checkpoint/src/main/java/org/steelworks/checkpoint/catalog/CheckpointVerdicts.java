@@ -21,7 +21,7 @@ public final class CheckpointVerdicts {
     }
 
     /** Clears the cache after a resume, so that the next resume detects new damage. */
-    public void forget() {
+    public void clear() {
         faults.clear();
     }
 }

@@ -77,23 +77,23 @@ public final class StateReader implements Closeable {
         }
         int vector = parameter.vector();
         int end = out.limit();
-        for (long at = parameter.offset() + first; out.position() < end; ) {
+        for (long offset = parameter.offset() + first; out.position() < end; ) {
             List<BucketEntry> entries = byVector.computeIfAbsent(vector, manifest::ofVector);
-            BucketEntry entry = containing(entries, at);
+            BucketEntry entry = containing(entries, offset);
             long bucketEnd = entry.bucket().offset() + entry.bucket().length();
-            if (at >= bucketEnd) {
+            if (offset >= bucketEnd) {
                 // after the last bucket of a vector, the parameter continues in the next one
-                at -= bucketEnd;
+                offset -= bucketEnd;
                 vector++;
                 continue;
             }
-            long inBucket = at - entry.bucket().offset();
+            long inBucket = offset - entry.bucket().offset();
             int count = (int) Math.min(entry.bucket().length() - inBucket, (end - out.position()) / Float.BYTES);
             out.limit(out.position() + count * Float.BYTES);
             check(entry, part);
             reader.readRange(entry, part, inBucket * Float.BYTES, out);
             out.limit(end);
-            at += count;
+            offset += count;
         }
     }
 

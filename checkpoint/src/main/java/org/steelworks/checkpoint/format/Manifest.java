@@ -114,24 +114,24 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
                 throw new IllegalArgumentException("parameter " + parameter.name() + " is listed twice");
             }
             int vector = parameter.vector();
-            long left = parameter.length();
+            long remaining = parameter.length();
             while (parameter.offset() == 0
                     && vector >= 0
                     && vector < vectors.size() - 1
-                    && left > vectors.get(vector)) {
+                    && remaining > vectors.get(vector)) {
                 extend(lengths, vector, 0, vectors.get(vector), parameter.name());
-                left -= vectors.get(vector++);
+                remaining -= vectors.get(vector++);
             }
-            extend(lengths, vector, parameter.offset(), left, parameter.name());
+            extend(lengths, vector, parameter.offset(), remaining, parameter.name());
         }
         return lengths;
     }
 
-    private static void extend(List<Long> lengths, int vector, long offset, long length, String what) {
+    private static void extend(List<Long> lengths, int vector, long offset, long length, String description) {
         boolean sameVector = !lengths.isEmpty() && vector == lengths.size() - 1;
         long expected = sameVector ? lengths.get(vector) : 0;
         if ((!sameVector && vector != lengths.size()) || offset != expected) {
-            throw new IllegalArgumentException(what + " starts at element " + offset + " of vector " + vector
+            throw new IllegalArgumentException(description + " starts at element " + offset + " of vector " + vector
                     + ", expected element " + expected + " of vector " + (sameVector ? vector : lengths.size()));
         }
         if (sameVector) {

@@ -26,41 +26,41 @@ public final class ManifestText {
     /** The maximum size of a manifest that is read. */
     public static final long MAX_BYTES = 1L << 28;
 
-    private static final String CLOSING = ",\n\"checksum\":\"";
-    private static final int TAIL = CLOSING.length() + 32 + "\"}\n".length();
+    private static final String CHECKSUM_PREFIX = ",\n\"checksum\":\"";
+    private static final int TAIL_BYTES = CHECKSUM_PREFIX.length() + 32 + "\"}\n".length();
 
     private ManifestText() {}
 
     /** Serialises a manifest and appends its checksum. */
     public static byte[] write(Manifest manifest) {
-        String open = body(manifest);
-        String checksum = Digest128.of(ByteBuffer.wrap(open.getBytes(StandardCharsets.UTF_8)))
+        String body = body(manifest);
+        String checksum = Digest128.of(ByteBuffer.wrap(body.getBytes(StandardCharsets.UTF_8)))
                 .hex();
-        return (open + CLOSING + checksum + "\"}\n").getBytes(StandardCharsets.UTF_8);
+        return (body + CHECKSUM_PREFIX + checksum + "\"}\n").getBytes(StandardCharsets.UTF_8);
     }
 
     /**
      * Parses a manifest.
      *
-     * @param where the file name for error messages
+     * @param location the file name for error messages
      * @throws FormatException if the manifest is damaged, incomplete or inconsistent
      */
-    public static Manifest parse(byte[] bytes, String where) {
-        int cut = bytes.length - TAIL;
+    public static Manifest parse(byte[] bytes, String location) {
+        int bodyLength = bytes.length - TAIL_BYTES;
         // ISO-8859-1 decodes to one character per byte, even for damaged input.
-        String tail = cut < 0 ? "" : new String(bytes, cut, TAIL, StandardCharsets.ISO_8859_1);
-        if (!tail.startsWith(CLOSING) || !tail.endsWith("\"}\n")) {
-            throw new FormatException(where + ": does not end in its checksum: truncated or damaged");
+        String tail = bodyLength < 0 ? "" : new String(bytes, bodyLength, TAIL_BYTES, StandardCharsets.ISO_8859_1);
+        if (!tail.startsWith(CHECKSUM_PREFIX) || !tail.endsWith("\"}\n")) {
+            throw new FormatException(location + ": does not end in its checksum: truncated or damaged");
         }
-        String said = tail.substring(CLOSING.length(), CLOSING.length() + 32);
-        String found = Digest128.of(ByteBuffer.wrap(bytes, 0, cut)).hex();
-        if (!found.equals(said)) {
-            throw new FormatException(where + ": checksum is " + found + ", the file says " + said + ": damaged");
+        String storedChecksum = tail.substring(CHECKSUM_PREFIX.length(), CHECKSUM_PREFIX.length() + 32);
+        String actualChecksum = Digest128.of(ByteBuffer.wrap(bytes, 0, bodyLength)).hex();
+        if (!actualChecksum.equals(storedChecksum)) {
+            throw new FormatException(location + ": checksum is " + actualChecksum + ", the file says " + storedChecksum + ": damaged");
         }
         try {
-            return manifest(CanonicalJson.read(new String(bytes, StandardCharsets.UTF_8), where), where);
+            return manifest(CanonicalJson.read(new String(bytes, StandardCharsets.UTF_8), location), location);
         } catch (IllegalArgumentException | ArithmeticException e) {
-            throw new FormatException(where + ": " + e.getMessage(), e);
+            throw new FormatException(location + ": " + e.getMessage(), e);
         }
     }
 
@@ -101,8 +101,8 @@ public final class ManifestText {
 
     private static LoraSpec lora(JsonNode lora) {
         List<String> targets = new ArrayList<>();
-        need(lora, "targets").forEach(target -> targets.add(target.asText()));
-        return new LoraSpec(small(lora, "rank"), need(lora, "alpha").asDouble(), targets);
+        required(lora, "targets").forEach(target -> targets.add(target.asText()));
+        return new LoraSpec(nonNegativeInt(lora, "rank"), required(lora, "alpha").asDouble(), targets);
     }
 
     private static void field(StringBuilder text, String key, JsonNode value) {
@@ -138,35 +138,35 @@ public final class ManifestText {
         return row;
     }
 
-    private static Manifest manifest(JsonNode root, String where) {
-        long format = whole(root, "format");
+    private static Manifest manifest(JsonNode root, String location) {
+        long format = nonNegativeLong(root, "format");
         if (format != Manifest.FORMAT) {
             throw new IllegalArgumentException(
                     "format " + format + " is not supported by this version, which reads format " + Manifest.FORMAT);
         }
         List<BucketEntry> buckets = new ArrayList<>();
-        need(root, "buckets").forEach(row -> buckets.add(bucket(row)));
+        required(root, "buckets").forEach(row -> buckets.add(bucket(row)));
         List<Manifest.ParameterEntry> parameters = new ArrayList<>();
-        need(root, "parameters").forEach(row -> parameters.add(parameter(row)));
-        return new Manifest(facts(root, where), buckets, parameters);
+        required(root, "parameters").forEach(row -> parameters.add(parameter(row)));
+        return new Manifest(facts(root, location), buckets, parameters);
     }
 
-    private static CheckpointFacts facts(JsonNode root, String where) {
+    private static CheckpointFacts facts(JsonNode root, String location) {
         Map<String, String> fingerprint = new TreeMap<>();
-        need(root, "fingerprint")
+        required(root, "fingerprint")
                 .fields()
                 .forEachRemaining(f -> fingerprint.put(f.getKey(), f.getValue().asText()));
-        JsonNode data = need(root, "data");
+        JsonNode data = required(root, "data");
         JsonNode tokenizer = root.path("tokenizer_digest");
         JsonNode lora = root.get("lora");
         return new CheckpointFacts(
                 text(root, "recipe_digest"),
                 new Fingerprint(fingerprint),
-                whole(root, "step"),
-                whole(root, "applied_steps"),
+                nonNegativeLong(root, "step"),
+                nonNegativeLong(root, "applied_steps"),
                 text(data, "ledger"),
-                whole(data, "next_sample"),
-                ModelConfigReader.read(need(root, "model").toString(), where + ": model")
+                nonNegativeLong(data, "next_sample"),
+                ModelConfigReader.read(required(root, "model").toString(), location + ": model")
                         .withLora(lora == null ? null : lora(lora)),
                 tokenizer.isTextual() ? tokenizer.asText() : null,
                 lora == null ? null : new BaseModel(text(lora, "base_digest"), text(lora, "base_folder")));
@@ -174,25 +174,25 @@ public final class ManifestText {
 
     private static BucketEntry bucket(JsonNode row) {
         List<Long> positions = new ArrayList<>();
-        JsonNode at = need(row, "position");
-        for (int i = 0; i < at.size(); i++) {
-            positions.add(whole(at.get(i), "position"));
+        JsonNode positionArray = required(row, "position");
+        for (int i = 0; i < positionArray.size(); i++) {
+            positions.add(nonNegativeLong(positionArray.get(i), "position"));
         }
         List<Digest128> checksums = new ArrayList<>();
-        need(row, "xxh3").forEach(hex -> checksums.add(Digest128.parse(hex.asText())));
+        required(row, "xxh3").forEach(hex -> checksums.add(Digest128.parse(hex.asText())));
         Bucket bucket =
-                new Bucket(small(row, "ordinal"), small(row, "vector"), whole(row, "offset"), small(row, "length"));
+                new Bucket(nonNegativeInt(row, "ordinal"), nonNegativeInt(row, "vector"), nonNegativeLong(row, "offset"), nonNegativeInt(row, "length"));
         return new BucketEntry(bucket, text(row, "file"), positions, checksums);
     }
 
     private static Manifest.ParameterEntry parameter(JsonNode row) {
         List<Long> extents = new ArrayList<>();
-        need(row, "shape").forEach(extent -> extents.add(extent.asLong(-1)));
+        required(row, "shape").forEach(extent -> extents.add(extent.asLong(-1)));
         return new Manifest.ParameterEntry(
-                text(row, "name"), new Shape(extents), small(row, "vector"), whole(row, "offset"));
+                text(row, "name"), new Shape(extents), nonNegativeInt(row, "vector"), nonNegativeLong(row, "offset"));
     }
 
-    private static JsonNode need(JsonNode node, String key) {
+    private static JsonNode required(JsonNode node, String key) {
         JsonNode value = node.get(key);
         if (value == null || value.isNull()) {
             throw new IllegalArgumentException("key " + key + " is missing");
@@ -201,15 +201,15 @@ public final class ManifestText {
     }
 
     private static String text(JsonNode node, String key) {
-        JsonNode value = need(node, key);
+        JsonNode value = required(node, key);
         if (!value.isTextual()) {
             throw new IllegalArgumentException("key " + key + " is " + value + ", but a string is expected");
         }
         return value.asText();
     }
 
-    private static long whole(JsonNode node, String key) {
-        JsonNode value = node.isNumber() ? node : need(node, key);
+    private static long nonNegativeLong(JsonNode node, String key) {
+        JsonNode value = node.isNumber() ? node : required(node, key);
         if (!value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < 0) {
             throw new IllegalArgumentException(
                     "key " + key + " is " + value + ", but a non-negative integer is expected");
@@ -217,7 +217,7 @@ public final class ManifestText {
         return value.longValue();
     }
 
-    private static int small(JsonNode node, String key) {
-        return Math.toIntExact(whole(node, key));
+    private static int nonNegativeInt(JsonNode node, String key) {
+        return Math.toIntExact(nonNegativeLong(node, key));
     }
 }

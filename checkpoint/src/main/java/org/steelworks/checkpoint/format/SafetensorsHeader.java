@@ -81,13 +81,13 @@ public final class SafetensorsHeader {
     public static SafetensorsHeader inOrder(List<Declared> tensors) {
         List<Entry> entries = new ArrayList<>();
         Set<String> names = new HashSet<>();
-        long at = 0;
+        long offset = 0;
         for (Declared tensor : tensors) {
             if (!names.add(tensor.name()) || tensor.name().equals(METADATA)) {
                 throw new IllegalArgumentException("tensor name '" + tensor.name() + "' is taken");
             }
-            entries.add(new Entry(tensor.name(), tensor.type(), tensor.shape(), at));
-            at = Math.addExact(at, tensor.bytes());
+            entries.add(new Entry(tensor.name(), tensor.type(), tensor.shape(), offset));
+            offset = Math.addExact(offset, tensor.bytes());
         }
         Map<String, String> metadata = Map.of("format", "pt");
         return new SafetensorsHeader(entries, metadata, encode(entries, metadata).length);
@@ -131,15 +131,15 @@ public final class SafetensorsHeader {
     /**
      * Decodes and validates the length prefix, so that a bad length is rejected before any allocation.
      *
-     * @param first8 the file's first 8 bytes
+     * @param lengthPrefix the file's first 8 bytes
      * @param fileBytes the file size
-     * @param where the file name for error messages
+     * @param location the file name for error messages
      */
-    public static int jsonBytes(ByteBuffer first8, long fileBytes, String where) {
-        long length = first8.duplicate().order(ByteOrder.LITTLE_ENDIAN).getLong();
+    public static int jsonBytes(ByteBuffer lengthPrefix, long fileBytes, String location) {
+        long length = lengthPrefix.duplicate().order(ByteOrder.LITTLE_ENDIAN).getLong();
         if (length < 2 || length > MAX_JSON_BYTES || length > fileBytes - LENGTH_BYTES) {
             throw new FormatException(
-                    where + ": header length " + Long.toUnsignedString(length) + " does not fit a file of " + fileBytes
+                    location + ": header length " + Long.toUnsignedString(length) + " does not fit a file of " + fileBytes
                             + " bytes: not a safetensors file, or truncated; copy it again");
         }
         return (int) length;
@@ -150,17 +150,17 @@ public final class SafetensorsHeader {
      *
      * @param json the header JSON, whose length {@link #jsonBytes} returned
      * @param fileBytes the file size, which the tensors must fill exactly
-     * @param where the file name for error messages
+     * @param location the file name for error messages
      */
-    public static SafetensorsHeader parse(byte[] json, long fileBytes, String where) {
+    public static SafetensorsHeader parse(byte[] json, long fileBytes, String location) {
         JsonNode root;
         try {
-            root = CanonicalJson.read(new String(json, StandardCharsets.UTF_8), where + ": header");
+            root = CanonicalJson.read(new String(json, StandardCharsets.UTF_8), location + ": header");
         } catch (IllegalArgumentException e) {
             throw new FormatException(e.getMessage(), e);
         }
         if (!root.isObject()) {
-            throw new FormatException(where + ": header is not a JSON object: not a safetensors file");
+            throw new FormatException(location + ": header is not a JSON object: not a safetensors file");
         }
         List<Entry> entries = new ArrayList<>();
         Map<String, String> metadata = new LinkedHashMap<>();
@@ -172,57 +172,57 @@ public final class SafetensorsHeader {
                         .forEachRemaining(
                                 m -> metadata.put(m.getKey(), m.getValue().asText()));
             } else {
-                entries.add(entry(field.getKey(), field.getValue(), where));
+                entries.add(entry(field.getKey(), field.getValue(), location));
             }
         }
         entries.sort(Comparator.comparingLong(Entry::begin).thenComparingLong(Entry::bytes));
         long dataStart = LENGTH_BYTES + (long) json.length;
-        checkCover(entries, fileBytes - dataStart, where);
+        checkContiguous(entries, fileBytes - dataStart, location);
         return new SafetensorsHeader(entries, metadata, dataStart);
     }
 
-    private static Entry entry(String name, JsonNode node, String where) {
-        String at = where + ": tensor " + name;
+    private static Entry entry(String name, JsonNode node, String location) {
+        String context = location + ": tensor " + name;
         ElementType type = ElementType.find(node.path("dtype").asText());
         if (type == null) {
-            throw new FormatException(at + " has dtype " + node.path("dtype") + ", which is not supported");
+            throw new FormatException(context + " has dtype " + node.path("dtype") + ", which is not supported");
         }
         JsonNode offsets = node.path("data_offsets");
         if (!offsets.isArray() || offsets.size() != 2 || !node.path("shape").isArray()) {
-            throw new FormatException(at + " needs shape and data_offsets of two numbers");
+            throw new FormatException(context + " needs shape and data_offsets of two numbers");
         }
         try {
             List<Long> extents = new ArrayList<>();
-            node.get("shape").forEach(extent -> extents.add(whole(extent, at)));
-            Entry entry = new Entry(name, type, new Shape(extents), whole(offsets.get(0), at));
-            if (entry.end() != whole(offsets.get(1), at)) {
-                throw new FormatException(at + " of shape " + entry.shape() + " and type " + type + " needs "
+            node.get("shape").forEach(extent -> extents.add(nonNegativeLong(extent, context)));
+            Entry entry = new Entry(name, type, new Shape(extents), nonNegativeLong(offsets.get(0), context));
+            if (entry.end() != nonNegativeLong(offsets.get(1), context)) {
+                throw new FormatException(context + " of shape " + entry.shape() + " and type " + type + " needs "
                         + entry.bytes() + " bytes, its data_offsets are " + offsets);
             }
             return entry;
         } catch (ArithmeticException | IllegalArgumentException e) {
-            throw new FormatException(at + " has an impossible shape: " + e.getMessage(), e);
+            throw new FormatException(context + " has an impossible shape: " + e.getMessage(), e);
         }
     }
 
-    private static long whole(JsonNode value, String at) {
+    private static long nonNegativeLong(JsonNode value, String context) {
         if (!value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < 0) {
-            throw new FormatException(at + " has " + value + " where a non-negative integer is expected");
+            throw new FormatException(context + " has " + value + " where a non-negative integer is expected");
         }
         return value.longValue();
     }
 
-    private static void checkCover(List<Entry> entries, long dataBytes, String where) {
-        long at = 0;
+    private static void checkContiguous(List<Entry> entries, long dataBytes, String location) {
+        long offset = 0;
         for (Entry entry : entries) {
-            if (entry.begin() != at) {
-                throw new FormatException(where + ": tensor " + entry.name() + " begins at data byte " + entry.begin()
-                        + ", expected " + at + ": tensors overlap or leave a hole");
+            if (entry.begin() != offset) {
+                throw new FormatException(location + ": tensor " + entry.name() + " begins at data byte " + entry.begin()
+                        + ", expected " + offset + ": tensors overlap or leave a hole");
             }
-            at = entry.end();
+            offset = entry.end();
         }
-        if (at != dataBytes) {
-            throw new FormatException(where + ": tensors need " + at + " bytes of data, the file has " + dataBytes
+        if (offset != dataBytes) {
+            throw new FormatException(location + ": tensors need " + offset + " bytes of data, the file has " + dataBytes
                     + ": truncated or damaged; copy it again");
         }
     }

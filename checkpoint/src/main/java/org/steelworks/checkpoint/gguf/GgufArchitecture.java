@@ -54,9 +54,9 @@ public final class GgufArchitecture {
         return new GgufArchitecture(spec, qwen2 ? "qwen2" : LLAMA);
     }
 
-    private static void refuseIf(boolean unsupported, String what) {
+    private static void refuseIf(boolean unsupported, String feature) {
         if (unsupported) {
-            throw new FormatException("the model cannot be exported as GGUF because llama.cpp does not support " + what
+            throw new FormatException("the model cannot be exported as GGUF because llama.cpp does not support " + feature
                     + ": export it without --format gguf, and run it with steel serve or transformers");
         }
     }
@@ -96,8 +96,8 @@ public final class GgufArchitecture {
         if (rope.scaling() == RopeSpec.Scaling.YARN) {
             header.putCount(name + ".rope.scaling.original_context_length", rope.originalPositions());
             // llama.cpp multiplies this value by YaRN's default attention factor
-            double usual = 1 + 0.1 * StrictMath.log(Math.max(1, rope.factor()));
-            header.putFloat(name + ".rope.scaling.attn_factor", rope.attentionFactor() / usual);
+            double defaultFactor = 1 + 0.1 * StrictMath.log(Math.max(1, rope.factor()));
+            header.putFloat(name + ".rope.scaling.attn_factor", rope.attentionFactor() / defaultFactor);
         }
     }
 

@@ -47,25 +47,25 @@ public record GgufExport(
         } catch (IOException | RuntimeException e) {
             try {
                 store.delete(temporary);
-            } catch (IOException left) {
-                e.addSuppressed(left);
+            } catch (IOException deleteFailure) {
+                e.addSuppressed(deleteFailure);
             }
             throw e;
         }
     }
 
     private long write(List<GgufTensor> tensors, Store store, String name) throws IOException {
-        int largestPiece = tensors.stream().mapToInt(GgufTensor::piece).max().orElseThrow();
-        ByteBuffer wide = buffer(largestPiece);
-        ByteBuffer encoded = buffer(largestPiece);
+        int maxChunkElements = tensors.stream().mapToInt(GgufTensor::chunkElements).max().orElseThrow();
+        ByteBuffer fp32Chunk = buffer(maxChunkElements);
+        ByteBuffer encoded = buffer(maxChunkElements);
         try (Store.Output out = store.create(name)) {
             out.write(header().finish(tensors));
             for (GgufTensor tensor : tensors) {
                 long elements = tensor.shape().elements();
-                for (long first = 0; first < elements; first += tensor.piece()) {
-                    int bytes = (int) Math.min(tensor.piece(), elements - first) * Float.BYTES;
-                    tensor.values().read(first, wide.clear().limit(bytes));
-                    encode(tensor, wide.rewind(), encoded.clear());
+                for (long first = 0; first < elements; first += tensor.chunkElements()) {
+                    int bytes = (int) Math.min(tensor.chunkElements(), elements - first) * Float.BYTES;
+                    tensor.values().read(first, fp32Chunk.clear().limit(bytes));
+                    encode(tensor, fp32Chunk.rewind(), encoded.clear());
                     out.write(encoded.flip());
                 }
                 out.write(ByteBuffer.allocate(GgufHeader.padding(tensor.bytes())));

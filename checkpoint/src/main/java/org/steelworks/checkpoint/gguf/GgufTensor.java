@@ -8,9 +8,9 @@ import org.steelworks.core.tensor.Shape;
  * A tensor of a GGUF file.
  *
  * @param shape the shape in Hugging Face order; the GGUF directory lists dimensions in reverse
- * @param piece the number of elements read at a time, a multiple of the row length
+ * @param chunkElements the number of elements read at a time, a multiple of the row length
  */
-record GgufTensor(String name, Shape shape, GgufType type, int piece, Values values) {
+record GgufTensor(String name, Shape shape, GgufType type, int chunkElements, Values values) {
 
     /** The elements in the order of the file. */
     @FunctionalInterface

@@ -18,7 +18,7 @@ import org.steelworks.core.tensor.Shape;
 /** Gives a model's parameters their GGUF names, types and row order. Weights are read only when a tensor is read. */
 final class GgufTensors {
 
-    private static final int PIECE_ELEMENTS = 1 << 18;
+    private static final int CHUNK_ELEMENTS = 1 << 18;
     private static final Pattern NAME = Pattern.compile("(?:model\\.layers\\.(\\d+)\\.)?(.+)(\\.weight|\\.bias)");
     private static final Map<String, String> NAMES = Map.ofEntries(
             Map.entry("model.embed_tokens", "token_embd"),
@@ -59,7 +59,7 @@ final class GgufTensors {
     }
 
     private static GgufTensor tensor(
-            GgufArchitecture architecture, Parameter parameter, WeightSource weights, GgufType wanted) {
+            GgufArchitecture architecture, Parameter parameter, WeightSource weights, GgufType requestedType) {
         Matcher parts = NAME.matcher(parameter.name());
         String part = parts.matches() ? NAMES.get(parts.group(2)) : null;
         if (part == null) {
@@ -69,13 +69,13 @@ final class GgufTensors {
         String name = (parts.group(1) == null ? "" : "blk." + parts.group(1) + ".") + part + parts.group(3);
         Shape shape = parameter.shape();
         int row = shape.rank() == 1 ? 1 : Math.toIntExact(shape.extent(1));
-        GgufType type = shape.rank() == 1 ? GgufType.F32 : wanted.fitsRow(row) ? wanted : GgufType.F16;
+        GgufType type = shape.rank() == 1 ? GgufType.F32 : requestedType.fitsRow(row) ? requestedType : GgufType.F16;
         GgufTensor.Values values = (first, out) -> weights.read(parameter, first, out);
         if (architecture.rotatesAdjacentPairs() && ROTATED.contains(part)) {
             int headSize = architecture.spec().attention().headSize();
             return new GgufTensor(name, shape, type, headSize * row, interleaved(values, headSize));
         }
-        return new GgufTensor(name, shape, type, Math.max(1, PIECE_ELEMENTS / row) * row, values);
+        return new GgufTensor(name, shape, type, Math.max(1, CHUNK_ELEMENTS / row) * row, values);
     }
 
     /** Reads one head at a time, and alternates the rows of its first and second half. */

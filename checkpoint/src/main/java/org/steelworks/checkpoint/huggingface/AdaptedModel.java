@@ -49,7 +49,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
     private final LoraSpec lora;
     private String baseDigest;
     private boolean checked;
-    private boolean otherWeights;
+    private boolean baseDiffers;
 
     private AdaptedModel(String name, ModelImport base, LoraAdapter adapter, LoraSpec lora, String baseDigest) {
         this.name = name;
@@ -72,14 +72,14 @@ public final class AdaptedModel implements WeightSource, Closeable {
         return of(checkpoint, null);
     }
 
-    /** @param otherBase the folder that replaces the recorded base, or null */
-    public static AdaptedModel of(CheckpointFolder checkpoint, Path otherBase) throws IOException {
+    /** @param baseOverride the folder that replaces the recorded base, or null */
+    public static AdaptedModel of(CheckpointFolder checkpoint, Path baseOverride) throws IOException {
         CheckpointFacts facts = checkpoint.manifest().facts();
         LoraAdapter adapter;
         try (CheckpointWeights weights = CheckpointWeights.checking(checkpoint)) {
             adapter = LoraAdapter.read(ParameterTable.of(facts.model()), weights::read);
         }
-        Path folder = otherBase == null ? baseFolder(checkpoint) : otherBase;
+        Path folder = baseOverride == null ? baseFolder(checkpoint) : baseOverride;
         if (!isModel(folder)) {
             throw new NoSuchFileException(
                     checkpoint.name() + " holds a LoRA adapter, and its base model is no longer in " + folder
@@ -87,7 +87,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
                             + START + " of the run");
         }
         ModelSpec spec = facts.model().base();
-        if (otherBase != null) {
+        if (baseOverride != null) {
             spec = baseSpec(checkpoint.name(), folder, "with --base");
             if (!shapes(spec).equals(shapes(facts.model().base()))) {
                 throw new FormatException(
@@ -110,18 +110,18 @@ public final class AdaptedModel implements WeightSource, Closeable {
                 .toList();
     }
 
-    /** @param how the error hint on how to specify another base model */
-    private static ModelSpec baseSpec(String adapter, Path base, String how) throws IOException {
+    /** @param hint the error hint on how to specify another base model */
+    private static ModelSpec baseSpec(String adapter, Path base, String hint) throws IOException {
         try {
             return ModelImport.readSpec(base);
         } catch (IllegalArgumentException | FormatException e) {
-            throw new FormatException(unusableBase(adapter, e.getMessage(), how), e);
+            throw new FormatException(unusableBase(adapter, e.getMessage(), hint), e);
         }
     }
 
     /** The message for a base model that cannot be loaded, such as a quantized one. */
-    public static String unusableBase(String adapter, String why, String how) {
-        return "the base model of the adapter " + adapter + " cannot be used (" + why + "): give another base " + how;
+    public static String unusableBase(String adapter, String cause, String hint) {
+        return "the base model of the adapter " + adapter + " cannot be used (" + cause + "): give another base " + hint;
     }
 
     private static boolean isModel(Path folder) {
@@ -134,14 +134,14 @@ public final class AdaptedModel implements WeightSource, Closeable {
      */
     public static Path baseFolder(CheckpointFolder checkpoint) {
         Path recorded = Path.of(checkpoint.manifest().facts().base().folder());
-        List<Path> places = new ArrayList<>();
+        List<Path> candidates = new ArrayList<>();
         Stream.iterate(Path.of(checkpoint.name()).toAbsolutePath().normalize(), Objects::nonNull, Path::getParent)
                 .limit(RUN_LEVELS)
                 .filter(run -> Files.exists(run.resolve(StepLedgerFile.FILE)))
-                .forEach(run -> places.add(run.resolve(START)));
-        places.add(recorded);
-        HubName.ofSnapshot(recorded).flatMap(HubCache.ofProcess()::snapshot).ifPresent(places::add);
-        return places.stream()
+                .forEach(run -> candidates.add(run.resolve(START)));
+        candidates.add(recorded);
+        HubName.ofSnapshot(recorded).flatMap(HubCache.ofProcess()::snapshot).ifPresent(candidates::add);
+        return candidates.stream()
                 .filter(AdaptedModel::isModel)
                 .filter(KeptInputs::hasWeights)
                 .findFirst()
@@ -151,13 +151,13 @@ public final class AdaptedModel implements WeightSource, Closeable {
     /**
      * Reads a PEFT folder and opens its base model from a folder or the hub cache.
      *
-     * @param otherBase a folder that overrides the adapter's base model, or null
+     * @param baseOverride a folder that overrides the adapter's base model, or null
      * @throws FormatException if the adapter has an unsupported option or belongs to another model
      */
-    public static AdaptedModel ofPeft(Path folder, Path otherBase) throws IOException {
-        PeftConfig config = PeftConfig.read(folder, otherBase);
+    public static AdaptedModel ofPeft(Path folder, Path baseOverride) throws IOException {
+        PeftConfig config = PeftConfig.read(folder, baseOverride);
         Path files = config.baseFolder();
-        ModelImport base = ModelImport.open(files, baseSpec(folder.toString(), files, PeftConfig.OTHER_BASE));
+        ModelImport base = ModelImport.open(files, baseSpec(folder.toString(), files, PeftConfig.BASE_OVERRIDE_HINT));
         try {
             return new AdaptedModel(folder.toString(), base, PeftWeights.read(config, base), null, config.baseDigest());
         } catch (IOException | RuntimeException e) {
@@ -232,12 +232,12 @@ public final class AdaptedModel implements WeightSource, Closeable {
         String trainedOn = baseDigest;
         baseDigest = base.digest().hex();
         checked = true;
-        otherWeights = !baseDigest.equals(trainedOn);
+        baseDiffers = !baseDigest.equals(trainedOn);
     }
 
     /** Whether the accepted base is known to differ from the one that the adapter was trained on. */
     public boolean hasOtherBase() {
-        return otherWeights;
+        return baseDiffers;
     }
 
     /** Returns the base model's digest, or null if the adapter records none. */
@@ -246,10 +246,10 @@ public final class AdaptedModel implements WeightSource, Closeable {
     }
 
     /** Returns a digest that identifies this adapter combined with the given base model. */
-    public Digest128 digest(Digest128 ofBase) {
+    public Digest128 digest(Digest128 baseWeightsDigest) {
         DigestStream stream = new DigestStream();
         stream.put(StandardCharsets.UTF_8.encode(
-                ofBase.hex() + adapter.scale() + adapter.modules().keySet()));
+                baseWeightsDigest.hex() + adapter.scale() + adapter.modules().keySet()));
         for (LoraAdapter.LowRank module : adapter.modules().values()) {
             ByteBuffer bytes = ByteBuffer.allocate((module.a().length + module.b().length) * Float.BYTES)
                     .order(ByteOrder.LITTLE_ENDIAN);

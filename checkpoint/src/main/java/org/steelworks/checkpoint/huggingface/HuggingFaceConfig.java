@@ -23,17 +23,17 @@ final class HuggingFaceConfig {
      * Returns Steel-LLM's generation settings. Qwen2's BOS token is its end-of-text token, so it also serves as an EOS
      * and padding token.
      */
-    static ObjectNode generation(ModelSpec spec, boolean draws) {
+    static ObjectNode generation(ModelSpec spec, boolean doSample) {
         ObjectNode generation = JsonNodeFactory.instance.objectNode();
-        generation.put("do_sample", draws);
-        if (draws) {
+        generation.put("do_sample", doSample);
+        if (doSample) {
             generation.put("top_p", 0.8).put("repetition_penalty", 1.1);
         }
         boolean qwen2 = spec.family().equals(ModelSpec.QWEN2);
         if (spec.eosId() >= 0) {
-            ArrayNode ends = generation.putArray("eos_token_id").add(spec.eosId());
+            ArrayNode eosIds = generation.putArray("eos_token_id").add(spec.eosId());
             if (qwen2 && spec.bosId() >= 0 && spec.bosId() != spec.eosId()) {
-                ends.add(spec.bosId());
+                eosIds.add(spec.bosId());
             }
         }
         if (spec.bosId() >= 0) {

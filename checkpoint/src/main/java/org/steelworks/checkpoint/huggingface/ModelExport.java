@@ -42,7 +42,7 @@ public final class ModelExport {
     /** The default maximum size of a weight file. */
     public static final long DEFAULT_SHARD_BYTES = 2L << 30;
 
-    private static final int PIECE_ELEMENTS = 1 << 18;
+    private static final int CHUNK_ELEMENTS = 1 << 18;
 
     /**
      * Export options.
@@ -122,21 +122,21 @@ public final class ModelExport {
         ModelSpec spec = model.base().spec();
         ParameterTable table = ParameterTable.of(spec.withLora(lora));
         Path base = model.exportedBase();
-        Map<String, byte[]> small = new LinkedHashMap<>();
-        small.put(PeftConfig.FILE, json(PeftConfig.write(lora, base)));
-        small.put(PeftConfig.BASE_FILE, json(PeftConfig.writeBase(model.baseDigest())));
-        small.put(
+        Map<String, byte[]> smallFiles = new LinkedHashMap<>();
+        smallFiles.put(PeftConfig.FILE, json(PeftConfig.write(lora, base)));
+        smallFiles.put(PeftConfig.BASE_FILE, json(PeftConfig.writeBase(model.baseDigest())));
+        smallFiles.put(
                 "generation_config.json",
                 json(usage.generationOr(HuggingFaceConfig.generation(spec, settings.draws()))));
         if (settings.tokenizer() != null) {
-            small.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
+            smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
         }
         String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
-        small.put("README.md", settings.card().adapterText(spec, lora, baseName).getBytes(StandardCharsets.UTF_8));
-        small.putAll(settings.card().licenceFor(spec).files());
+        smallFiles.put("README.md", settings.card().adapterText(spec, lora, baseName).getBytes(StandardCharsets.UTF_8));
+        smallFiles.putAll(settings.card().licenceFor(spec).files());
         List<ExportFile> files =
                 new ArrayList<>(List.of(PeftWeights.write(table, model.adapter(), ElementType.of(settings.dtype()))));
-        small.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
+        smallFiles.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
         return publish(files, table, target, written -> compare(files.get(0), written));
     }
 
@@ -170,8 +170,8 @@ public final class ModelExport {
         } catch (IOException | RuntimeException e) {
             try {
                 store.delete(temporary);
-            } catch (IOException left) {
-                e.addSuppressed(left);
+            } catch (IOException deleteFailure) {
+                e.addSuppressed(deleteFailure);
             }
             throw e;
         }
@@ -179,22 +179,22 @@ public final class ModelExport {
 
     /** The files of the export, weights first. Weights are read from the source only when a file is read. */
     public List<ExportFile> files(ModelSpec spec, WeightSource weights) throws IOException {
-        Map<String, byte[]> small = new LinkedHashMap<>();
-        small.put("config.json", json(HuggingFaceConfig.config(spec, settings.dtype())));
-        small.put(
+        Map<String, byte[]> smallFiles = new LinkedHashMap<>();
+        smallFiles.put("config.json", json(HuggingFaceConfig.config(spec, settings.dtype())));
+        smallFiles.put(
                 "generation_config.json",
                 json(usage.generationOr(HuggingFaceConfig.generation(spec, settings.draws()))));
         if (ModelFamilies.of(spec).needsModellingFile()) {
-            small.put(
+            smallFiles.put(
                     HuggingFaceConfig.MODELLING_FILE,
                     Resources.bytes(ModelExport.class, "/export/" + HuggingFaceConfig.MODELLING_FILE));
         }
         if (settings.tokenizer() != null) {
-            small.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
+            smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
         }
         String card = settings.card().text(spec, settings.dtype(), settings.tokenizer() != null);
-        small.put("README.md", card.getBytes(StandardCharsets.UTF_8));
-        small.putAll(settings.card().licenceFor(spec).files());
+        smallFiles.put("README.md", card.getBytes(StandardCharsets.UTF_8));
+        smallFiles.putAll(settings.card().licenceFor(spec).files());
 
         ParameterTable table = ParameterTable.of(spec);
         ShardPlan plan = plan(table);
@@ -205,20 +205,20 @@ public final class ModelExport {
                     plan.fileName(shard), header.fileBytes(), new ShardContent(header, table::find, weights)));
         }
         if (plan.shards().size() > 1) {
-            small.put(ShardPlan.INDEX, json(index(plan)));
+            smallFiles.put(ShardPlan.INDEX, json(index(plan)));
         }
-        small.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
+        smallFiles.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
         return files;
     }
 
     private static List<String> write(List<ExportFile> files, Store store, String folder) throws IOException {
-        ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_ELEMENTS * Float.BYTES);
+        ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_ELEMENTS * Float.BYTES);
         for (ExportFile file : files) {
             try (Store.Output out = store.create(AtomicPublish.join(folder, file.name()))) {
                 while (out.size() < file.size()) {
-                    piece.clear().limit((int) Math.min(piece.capacity(), file.size() - out.size()));
-                    file.content().read(out.size(), piece);
-                    out.write(piece.flip());
+                    chunk.clear().limit((int) Math.min(chunk.capacity(), file.size() - out.size()));
+                    file.content().read(out.size(), chunk);
+                    out.write(chunk.flip());
                 }
                 out.sync();
             }
@@ -236,9 +236,9 @@ public final class ModelExport {
 
     private static void compare(ExportFile file, Path folder) throws IOException {
         try (InputStream stored = Files.newInputStream(folder.resolve(file.name()))) {
-            for (long at = 0; at < file.size(); at += PIECE_ELEMENTS) {
-                ByteBuffer expected = ByteBuffer.allocate((int) Math.min(PIECE_ELEMENTS, file.size() - at));
-                file.content().read(at, expected);
+            for (long offset = 0; offset < file.size(); offset += CHUNK_ELEMENTS) {
+                ByteBuffer expected = ByteBuffer.allocate((int) Math.min(CHUNK_ELEMENTS, file.size() - offset));
+                file.content().read(offset, expected);
                 if (!Arrays.equals(expected.array(), stored.readNBytes(expected.capacity()))) {
                     throw new FormatException(folder.resolve(file.name())
                             + " differs from what was written: the disk is faulty; export again");
@@ -256,11 +256,11 @@ public final class ModelExport {
                     folder + ": config.json reads back as " + read + ", but it was written as " + written);
         }
         ElementType type = ElementType.of(settings.dtype());
-        Pieces pieces = new Pieces(type);
-        ByteBuffer stored = ByteBuffer.allocateDirect(PIECE_ELEMENTS * type.bytes());
+        Pieces chunks = new Pieces(type);
+        ByteBuffer stored = ByteBuffer.allocateDirect(CHUNK_ELEMENTS * type.bytes());
         try (ModelImport model = ModelImport.open(folder)) {
             for (Parameter parameter : model.table().parameters()) {
-                pieces.forEach(parameter, weights, (first, bytes) -> {
+                chunks.forEach(parameter, weights, (first, bytes) -> {
                     stored.clear().limit(bytes.remaining());
                     model.readRaw(parameter, first * type.bytes(), stored);
                     if (!stored.flip().equals(bytes)) {
@@ -280,26 +280,26 @@ public final class ModelExport {
         }
 
         private final ElementType type;
-        private final ByteBuffer wide = buffer(Float.BYTES);
-        private final ByteBuffer narrow;
+        private final ByteBuffer fp32Chunk = buffer(Float.BYTES);
+        private final ByteBuffer convertedChunk;
 
         Pieces(ElementType type) {
             this.type = type;
-            this.narrow = buffer(type.bytes());
+            this.convertedChunk = buffer(type.bytes());
         }
 
-        void forEach(Parameter parameter, WeightSource weights, Use use) throws IOException {
-            for (long first = 0; first < parameter.length(); first += PIECE_ELEMENTS) {
-                int count = (int) Math.min(PIECE_ELEMENTS, parameter.length() - first);
-                wide.clear().limit(count * Float.BYTES);
-                weights.read(parameter, first, wide);
-                Narrowing.narrow(type, wide.flip(), narrow.clear());
-                use.with(first, narrow.flip());
+        void forEach(Parameter parameter, WeightSource weights, Use consumer) throws IOException {
+            for (long first = 0; first < parameter.length(); first += CHUNK_ELEMENTS) {
+                int count = (int) Math.min(CHUNK_ELEMENTS, parameter.length() - first);
+                fp32Chunk.clear().limit(count * Float.BYTES);
+                weights.read(parameter, first, fp32Chunk);
+                Narrowing.narrow(type, fp32Chunk.flip(), convertedChunk.clear());
+                consumer.with(first, convertedChunk.flip());
             }
         }
 
         private static ByteBuffer buffer(int elementBytes) {
-            return ByteBuffer.allocateDirect(PIECE_ELEMENTS * elementBytes).order(ByteOrder.LITTLE_ENDIAN);
+            return ByteBuffer.allocateDirect(CHUNK_ELEMENTS * elementBytes).order(ByteOrder.LITTLE_ENDIAN);
         }
     }
 

@@ -40,7 +40,7 @@ import org.steelworks.core.tensor.HostTensor;
  * weight is read. Not thread-safe.
  */
 public final class ModelImport implements WeightSource, Closeable {
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
     private static final String EMBEDDING = "model.embed_tokens.weight";
     private static final String HEAD = "lm_head.weight";
 
@@ -50,8 +50,8 @@ public final class ModelImport implements WeightSource, Closeable {
     private final ModelSpec spec;
     private final ParameterTable table;
     private final List<SafetensorsReader> files = new ArrayList<>();
-    private final Map<String, Place> places = new TreeMap<>();
-    private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    private final Map<String, Place> locations = new TreeMap<>();
+    private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
     private ModelImport(Path folder, ModelSpec spec) {
         this.folder = folder;
@@ -123,29 +123,29 @@ public final class ModelImport implements WeightSource, Closeable {
     public String stamp() throws IOException {
         StringBuilder stamp = new StringBuilder();
         for (SafetensorsReader file : files) {
-            BasicFileAttributes facts = Files.readAttributes(Path.of(file.name()), BasicFileAttributes.class);
+            BasicFileAttributes attributes = Files.readAttributes(Path.of(file.name()), BasicFileAttributes.class);
             stamp.append(
-                    List.of(Objects.toString(facts.fileKey(), file.name()), facts.size(), facts.lastModifiedTime()));
+                    List.of(Objects.toString(attributes.fileKey(), file.name()), attributes.size(), attributes.lastModifiedTime()));
         }
         return stamp.toString();
     }
 
     /** The file's element type of a parameter. */
     public ElementType type(Parameter parameter) {
-        return place(parameter).tensor().type();
+        return location(parameter).tensor().type();
     }
 
     @Override
     public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
         out.order(ByteOrder.LITTLE_ENDIAN);
-        Place place = place(parameter);
-        int width = place.tensor().type().bytes();
-        for (long at = first; out.hasRemaining(); ) {
-            int count = Math.min(PIECE_BYTES / width, out.remaining() / Float.BYTES);
-            piece.clear().limit(count * width);
-            place.file().read(place.tensor(), at * width, piece);
-            Narrowing.widen(place.tensor().type(), piece.flip(), out);
-            at += count;
+        Place location = location(parameter);
+        int width = location.tensor().type().bytes();
+        for (long offset = first; out.hasRemaining(); ) {
+            int count = Math.min(CHUNK_BYTES / width, out.remaining() / Float.BYTES);
+            chunk.clear().limit(count * width);
+            location.file().read(location.tensor(), offset * width, chunk);
+            Narrowing.widen(location.tensor().type(), chunk.flip(), out);
+            offset += count;
         }
     }
 
@@ -160,8 +160,8 @@ public final class ModelImport implements WeightSource, Closeable {
 
     /** Fills {@code out} with the stored bytes, without converting them to fp32. */
     void readRaw(Parameter parameter, long firstByte, ByteBuffer out) throws IOException {
-        Place place = place(parameter);
-        place.file().read(place.tensor(), firstByte, out);
+        Place location = location(parameter);
+        location.file().read(location.tensor(), firstByte, out);
     }
 
     /** Reads a whole parameter into a newly allocated fp32 tensor. */
@@ -175,13 +175,13 @@ public final class ModelImport implements WeightSource, Closeable {
         return new HostTensor(name, DType.F32, parameter.shape(), bytes.flip());
     }
 
-    private Place place(Parameter parameter) {
-        Place place = places.get(parameter.name());
-        if (place == null || !place.tensor().shape().equals(parameter.shape())) {
+    private Place location(Parameter parameter) {
+        Place location = locations.get(parameter.name());
+        if (location == null || !location.tensor().shape().equals(parameter.shape())) {
             throw new FormatException(
                     folder + ": tensor " + parameter.name() + " of shape " + parameter.shape() + " is missing");
         }
-        return place;
+        return location;
     }
 
     private void openFiles() throws IOException {
@@ -231,45 +231,45 @@ public final class ModelImport implements WeightSource, Closeable {
         return byFile;
     }
 
-    private void add(SafetensorsReader file, Set<String> announced) {
+    private void add(SafetensorsReader file, Set<String> indexedNames) {
         files.add(file);
         TreeSet<String> found = new TreeSet<>();
         for (SafetensorsHeader.Entry tensor : file.header().entries()) {
             found.add(tensor.name());
-            if (places.put(tensor.name(), new Place(file, tensor)) != null) {
+            if (locations.put(tensor.name(), new Place(file, tensor)) != null) {
                 throw new FormatException(file.name() + ": tensor " + tensor.name() + " is in another file too");
             }
         }
-        if (announced != null && !announced.equals(found)) {
+        if (indexedNames != null && !indexedNames.equals(found)) {
             throw new FormatException(file.name() + ": does not hold the tensors that " + ShardPlan.INDEX
-                    + " lists: it has " + found + ", the index names " + announced);
+                    + " lists: it has " + found + ", the index names " + indexedNames);
         }
     }
 
     private void check() {
-        List<String> faults = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (Parameter parameter : table.parameters()) {
-            Place place = places.get(parameter.name());
-            if (place == null) {
-                faults.add("missing " + parameter.name() + " of shape " + parameter.shape());
-            } else if (!place.tensor().shape().equals(parameter.shape())) {
-                faults.add(parameter.name() + " has shape " + place.tensor().shape() + ", the model needs "
+            Place location = locations.get(parameter.name());
+            if (location == null) {
+                errors.add("missing " + parameter.name() + " of shape " + parameter.shape());
+            } else if (!location.tensor().shape().equals(parameter.shape())) {
+                errors.add(parameter.name() + " has shape " + location.tensor().shape() + ", the model needs "
                         + parameter.shape());
-            } else if (!isWeight(place.tensor().type())) {
-                faults.add(parameter.name() + " is " + place.tensor().type()
+            } else if (!isWeight(location.tensor().type())) {
+                errors.add(parameter.name() + " is " + location.tensor().type()
                         + ", but only F32, BF16 and F16 are supported");
             }
         }
-        for (String name : places.keySet()) {
+        for (String name : locations.keySet()) {
             if (table.find(name) == null && !isIgnored(name)) {
-                faults.add("unknown " + name);
+                errors.add("unknown " + name);
             }
         }
-        if (!faults.isEmpty()) {
-            int shown = Math.min(20, faults.size());
+        if (!errors.isEmpty()) {
+            int shown = Math.min(20, errors.size());
             throw new FormatException(folder + " does not hold the model of its configuration: "
-                    + String.join("; ", faults.subList(0, shown))
-                    + (shown < faults.size() ? "; and " + (faults.size() - shown) + " more" : ""));
+                    + String.join("; ", errors.subList(0, shown))
+                    + (shown < errors.size() ? "; and " + (errors.size() - shown) + " more" : ""));
         }
     }
 
@@ -283,18 +283,18 @@ public final class ModelImport implements WeightSource, Closeable {
     }
 
     private void checkTiedHead() throws IOException {
-        Place head = places.get(HEAD);
+        Place head = locations.get(HEAD);
         if (!spec.tied() || head == null) {
             return;
         }
-        Place embedding = places.get(EMBEDDING);
+        Place embedding = locations.get(EMBEDDING);
         boolean same = head.tensor().bytes() == embedding.tensor().bytes();
-        ByteBuffer other = ByteBuffer.allocateDirect(PIECE_BYTES);
-        for (long at = 0; same && at < head.tensor().bytes(); at += piece.limit()) {
-            int count = (int) Math.min(PIECE_BYTES, head.tensor().bytes() - at);
-            head.file().read(head.tensor(), at, piece.clear().limit(count));
-            embedding.file().read(embedding.tensor(), at, other.clear().limit(count));
-            same = piece.flip().equals(other.flip());
+        ByteBuffer other = ByteBuffer.allocateDirect(CHUNK_BYTES);
+        for (long offset = 0; same && offset < head.tensor().bytes(); offset += chunk.limit()) {
+            int count = (int) Math.min(CHUNK_BYTES, head.tensor().bytes() - offset);
+            head.file().read(head.tensor(), offset, chunk.clear().limit(count));
+            embedding.file().read(embedding.tensor(), offset, other.clear().limit(count));
+            same = chunk.flip().equals(other.flip());
         }
         if (!same) {
             throw new FormatException(folder + ": tie_word_embeddings is true, but " + HEAD + " differs from "
@@ -304,16 +304,16 @@ public final class ModelImport implements WeightSource, Closeable {
 
     @Override
     public void close() throws IOException {
-        IOException first = null;
+        IOException firstFailure = null;
         for (SafetensorsReader file : files) {
             try {
                 file.close();
             } catch (IOException e) {
-                first = first == null ? e : first;
+                firstFailure = firstFailure == null ? e : firstFailure;
             }
         }
-        if (first != null) {
-            throw first;
+        if (firstFailure != null) {
+            throw firstFailure;
         }
     }
 }

@@ -108,11 +108,11 @@ public record ModelLicence(String metadata, Map<String, byte[]> files) {
     public ModelLicence withAdapter(ModelLicence adapter) {
         Map<String, byte[]> all = new TreeMap<>(files);
         adapter.files.forEach((name, bytes) -> {
-            String free = name;
-            while (all.containsKey(free) && !Arrays.equals(all.get(free), bytes)) {
-                free = "ADAPTER_" + free;
+            String uniqueName = name;
+            while (all.containsKey(uniqueName) && !Arrays.equals(all.get(uniqueName), bytes)) {
+                uniqueName = "ADAPTER_" + uniqueName;
             }
-            all.put(free, bytes);
+            all.put(uniqueName, bytes);
         });
         return new ModelLicence(isEmpty() ? adapter.metadata : metadata, all);
     }

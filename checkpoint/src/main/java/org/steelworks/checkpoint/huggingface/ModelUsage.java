@@ -29,7 +29,7 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
     static final String END_KEY = "steelworks_end_token";
 
     private static final String GENERATION = "generation_config.json";
-    private static final String ENDS = "eos_token_id";
+    private static final String EOS_KEY = "eos_token_id";
 
     /**
      * The chat format that a model was fine-tuned with.
@@ -56,7 +56,7 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
         // with this key, some versions of transformers replace the settings by those of config.json
         generation.remove("_from_model_config");
         ObjectNode config = object(folder.resolve("config.json"));
-        for (String key : List.of("bos_token_id", ENDS, "pad_token_id")) {
+        for (String key : List.of("bos_token_id", EOS_KEY, "pad_token_id")) {
             if (!generation.hasNonNull(key) && config.hasNonNull(key)) {
                 generation.set(key, config.get(key));
             }
@@ -69,8 +69,8 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
         if (generation == null) {
             return List.of();
         }
-        JsonNode ends = generation.path(ENDS);
-        return (ends.isArray() ? StreamSupport.stream(ends.spliterator(), false) : Stream.of(ends))
+        JsonNode eosIds = generation.path(EOS_KEY);
+        return (eosIds.isArray() ? StreamSupport.stream(eosIds.spliterator(), false) : Stream.of(eosIds))
                 .filter(end -> end.isInt() && end.intValue() >= 0)
                 .map(JsonNode::intValue)
                 .toList();
@@ -82,19 +82,19 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
         if (chat == null) {
             return settings;
         }
-        JsonNode given = settings.path(ENDS);
-        ArrayNode ends = settings.arrayNode();
-        if (given.isArray()) {
-            given.forEach(ends::add);
-        } else if (given.isIntegralNumber()) {
-            ends.add(given);
+        JsonNode configuredEos = settings.path(EOS_KEY);
+        ArrayNode eosIds = settings.arrayNode();
+        if (configuredEos.isArray()) {
+            configuredEos.forEach(eosIds::add);
+        } else if (configuredEos.isIntegralNumber()) {
+            eosIds.add(configuredEos);
         }
-        for (JsonNode end : ends) {
+        for (JsonNode end : eosIds) {
             if (end.asLong() == chat.endId()) {
                 return settings;
             }
         }
-        return settings.set(ENDS, ends.insert(0, chat.endId()));
+        return settings.set(EOS_KEY, eosIds.insert(0, chat.endId()));
     }
 
     /** Reads a JSON object. Returns an empty object if the file does not exist. */

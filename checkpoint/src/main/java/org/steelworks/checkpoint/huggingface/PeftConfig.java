@@ -37,13 +37,13 @@ public final class PeftConfig {
     private static final String BASE = "base_model_name_or_path";
 
     /** The two ways to give an adapter another base, for messages. */
-    public static final String OTHER_BASE = "with --base, or as " + BASE + " in " + FILE;
+    public static final String BASE_OVERRIDE_HINT = "with --base, or as " + BASE + " in " + FILE;
 
     private static final String DIGEST = "weights_digest";
     private static final long MAX_BYTES = 1 << 20;
 
     /** Keys that are supported or matter only in training. Any other key must be null, false or empty. */
-    private static final Set<String> KNOWN = Set.of(
+    private static final Set<String> KNOWN_KEYS = Set.of(
             BASE,
             "auto_mapping",
             "bias",
@@ -73,12 +73,12 @@ public final class PeftConfig {
     private final JsonNode config;
 
     /** Overrides the base model in the config file, or null. */
-    private final Path otherBase;
+    private final Path baseOverride;
 
-    private PeftConfig(Path folder, JsonNode config, Path otherBase) {
+    private PeftConfig(Path folder, JsonNode config, Path baseOverride) {
         this.folder = folder;
         this.config = config;
-        this.otherBase = otherBase;
+        this.baseOverride = baseOverride;
     }
 
     /**
@@ -96,9 +96,9 @@ public final class PeftConfig {
         return read(folder, null);
     }
 
-    /** @param otherBase the folder that replaces the adapter's base model, or null */
-    public static PeftConfig read(Path folder, Path otherBase) throws IOException {
-        PeftConfig read = new PeftConfig(folder, json(folder.resolve(FILE)), otherBase);
+    /** @param baseOverride the folder that replaces the adapter's base model, or null */
+    public static PeftConfig read(Path folder, Path baseOverride) throws IOException {
+        PeftConfig read = new PeftConfig(folder, json(folder.resolve(FILE)), baseOverride);
         read.check();
         return read;
     }
@@ -117,19 +117,19 @@ public final class PeftConfig {
         require(
                 "init_lora_weights",
                 PLAIN_INIT.contains(config.path("init_lora_weights").asText("true")));
-        config.fieldNames().forEachRemaining(key -> require(key, KNOWN.contains(key) || !isSet(key)));
+        config.fieldNames().forEachRemaining(key -> require(key, KNOWN_KEYS.contains(key) || !isSet(key)));
         if (!config.path("r").isInt()
                 || rank() < 1
                 || !config.path("lora_alpha").isNumber()) {
             throw new FormatException(folder.resolve(FILE)
                     + ": r must be a positive integer and lora_alpha a number: save the adapter again");
         }
-        if (otherBase == null
+        if (baseOverride == null
                 && (!config.path(BASE).isTextual()
                         || config.path(BASE).asText().isBlank()
                         || config.path(BASE).asText().contains("\0"))) {
             throw new FormatException(
-                    folder.resolve(FILE) + " names no base model: give its folder or hub name " + OTHER_BASE);
+                    folder.resolve(FILE) + " names no base model: give its folder or hub name " + BASE_OVERRIDE_HINT);
         }
     }
 
@@ -180,9 +180,9 @@ public final class PeftConfig {
     }
 
     private String baseName() {
-        return otherBase == null
+        return baseOverride == null
                 ? config.path(BASE).asText()
-                : otherBase.toAbsolutePath().toString();
+                : baseOverride.toAbsolutePath().toString();
     }
 
     /** Resolves the base model's name as a path relative to the adapter folder. */
@@ -220,7 +220,7 @@ public final class PeftConfig {
                                 ? " is neither a folder nor in the hub's cache: download it with steel generate --model "
                                         + folder + ", or"
                                 : " is not a folder here:")
-                        + " give its folder or hub name " + OTHER_BASE));
+                        + " give its folder or hub name " + BASE_OVERRIDE_HINT));
     }
 
     /** Returns the base model's digest, or null unless Steelworks exported the adapter. */

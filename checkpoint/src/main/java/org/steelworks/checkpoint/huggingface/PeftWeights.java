@@ -98,25 +98,25 @@ final class PeftWeights {
                         + ", and embeddings, the head and Steel-LLM's mixtures cannot have an adapter: merge it with"
                         + " merge_and_unload() of peft, and name the merged model");
             }
-            throw forAnotherModel(config, base, "that model has no place for " + name);
+            throw baseMismatch(config, base, "that model has no place for " + name);
         }
         for (Parameter parameter : table.parameters()) {
             SafetensorsHeader.Entry tensor = tensors.get(PREFIX + parameter.name());
             if (tensor == null) {
-                throw forAnotherModel(config, base, "it lacks " + parameter.name());
+                throw baseMismatch(config, base, "it lacks " + parameter.name());
             }
             if (!tensor.shape().equals(parameter.shape())) {
-                throw forAnotherModel(
+                throw baseMismatch(
                         config, base, parameter.name() + " has shape " + tensor.shape() + ", not " + parameter.shape());
             }
         }
         if (tensors.isEmpty()) {
-            throw forAnotherModel(config, base, "it adapts no layer");
+            throw baseMismatch(config, base, "it adapts no layer");
         }
     }
 
-    private static FormatException forAnotherModel(PeftConfig config, ModelImport base, String why) {
+    private static FormatException baseMismatch(PeftConfig config, ModelImport base, String reason) {
         return new FormatException("the adapter " + config.folder() + " is for another base model than " + base.folder()
-                + " (" + why + "): give the model that it was trained on " + PeftConfig.OTHER_BASE);
+                + " (" + reason + "): give the model that it was trained on " + PeftConfig.BASE_OVERRIDE_HINT);
     }
 }

@@ -20,25 +20,25 @@ public interface WeightSource {
 
     /** Like {@link #read}, but rounds to bf16. Uses a bounded amount of memory. */
     default void readBf16(Parameter parameter, long first, ByteBuffer out) throws IOException {
-        int piece = Math.min(1 << 18, out.remaining() / Short.BYTES);
-        ByteBuffer wide = ByteBuffer.allocate(piece * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        int chunkElements = Math.min(1 << 18, out.remaining() / Short.BYTES);
+        ByteBuffer fp32Chunk = ByteBuffer.allocate(chunkElements * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         out.order(ByteOrder.LITTLE_ENDIAN);
-        for (long at = first; out.hasRemaining(); at += piece) {
-            int count = Math.min(piece, out.remaining() / Short.BYTES);
-            read(parameter, at, wide.clear().limit(count * Float.BYTES));
-            Bfloat16.narrow(wide.rewind(), out);
+        for (long offset = first; out.hasRemaining(); offset += chunkElements) {
+            int count = Math.min(chunkElements, out.remaining() / Short.BYTES);
+            read(parameter, offset, fp32Chunk.clear().limit(count * Float.BYTES));
+            Bfloat16.narrow(fp32Chunk.rewind(), out);
             out.position(out.position() + count * Short.BYTES);
         }
     }
 
     /** XXH3-128 of all weights of a model, in the table's order. */
     static Digest128 digest(ParameterTable table, WeightSource source) throws IOException {
-        int piece = 1 << 18;
+        int chunkElements = 1 << 18;
         DigestStream stream = new DigestStream();
-        ByteBuffer buffer = ByteBuffer.allocate(piece * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer buffer = ByteBuffer.allocate(chunkElements * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         for (Parameter parameter : table.parameters()) {
-            for (long first = 0; first < parameter.length(); first += piece) {
-                buffer.clear().limit((int) Math.min(piece, parameter.length() - first) * Float.BYTES);
+            for (long first = 0; first < parameter.length(); first += chunkElements) {
+                buffer.clear().limit((int) Math.min(chunkElements, parameter.length() - first) * Float.BYTES);
                 source.read(parameter, first, buffer);
                 stream.put(buffer.flip());
             }

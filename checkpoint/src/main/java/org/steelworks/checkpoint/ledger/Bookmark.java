@@ -22,7 +22,7 @@ public final class Bookmark {
     /** The folder with the bookmarks, beside their files. */
     public static final String FOLDER = "bookmarks";
 
-    private static final int EVERY_BYTES = 512 << 10;
+    private static final int SAVE_INTERVAL_BYTES = 512 << 10;
     private static final int COMPARED_BYTES = 16 << 10;
     private static final int MAX_BYTES = 16 << 20;
     /** The position and the digest. The state follows as JSON. */
@@ -62,29 +62,29 @@ public final class Bookmark {
             }
             ByteBuffer bytes = ByteBuffer.allocate((int) in.size());
             in.read(0, bytes);
-            long at = bytes.flip().getLong();
+            long offset = bytes.flip().getLong();
             Digest128 saved = new Digest128(bytes.getLong(), bytes.getLong());
             byte[] json = Arrays.copyOfRange(bytes.array(), HEADER_BYTES, bytes.limit());
-            if (!saved.equals(digest(at, json))) {
+            if (!saved.equals(digest(offset, json))) {
                 throw new IOException("it is damaged, or the file has changed");
             }
             T state = JSON.readValue(json, type);
-            position = at;
+            position = offset;
             return state;
         }
     }
 
     /** Saves the state at a position, if that is far from the last one. A failure only slows the next reader down. */
-    public void moveTo(long at, Supplier<?> state) {
-        if (Math.abs(at - position) < EVERY_BYTES) {
+    public void moveTo(long offset, Supplier<?> state) {
+        if (Math.abs(offset - position) < SAVE_INTERVAL_BYTES) {
             return;
         }
-        position = at;
+        position = offset;
         try {
             byte[] json = JSON.writeValueAsBytes(state.get());
-            Digest128 digest = digest(at, json);
+            Digest128 digest = digest(offset, json);
             ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + json.length);
-            bytes.putLong(at).putLong(digest.high()).putLong(digest.low()).put(json);
+            bytes.putLong(offset).putLong(digest.high()).putLong(digest.low()).put(json);
             store.makeFolder(folder);
             new AtomicPublish(store).file(folder, name, bytes.array());
         } catch (IOException e) {
@@ -96,13 +96,13 @@ public final class Bookmark {
         }
     }
 
-    private Digest128 digest(long at, byte[] state) throws IOException {
+    private Digest128 digest(long offset, byte[] state) throws IOException {
         try (Store.Input in = store.open(file)) {
-            if (at < 0 || at > in.size()) {
-                throw new IOException(file + " has no position " + at);
+            if (offset < 0 || offset > in.size()) {
+                throw new IOException(file + " has no position " + offset);
             }
-            ByteBuffer before = ByteBuffer.allocate((int) Math.min(COMPARED_BYTES, at));
-            in.read(at - before.capacity(), before);
+            ByteBuffer before = ByteBuffer.allocate((int) Math.min(COMPARED_BYTES, offset));
+            in.read(offset - before.capacity(), before);
             return new DigestStream()
                     .put(before.flip())
                     .put(ByteBuffer.wrap(state))

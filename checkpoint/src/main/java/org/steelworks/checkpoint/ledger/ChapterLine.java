@@ -31,7 +31,7 @@ final class ChapterLine {
     private static final String CHAPTER = "chapter";
 
     private static final String FORK = "fork";
-    private static final int PIECE_BYTES = 1 << 18;
+    private static final int CHUNK_BYTES = 1 << 18;
 
     private ChapterLine() {}
 
@@ -84,41 +84,41 @@ final class ChapterLine {
                 line.path(FORK).path("parent").asText(), line.path("after_step").asLong(), changes));
     }
 
-    static boolean is(ObjectNode line) {
+    static boolean isChapterLine(ObjectNode line) {
         return line.has(CHAPTER);
     }
 
     /**
      * Returns the last chapter in a ledger, or null. For speed, only chapter lines are parsed.
      *
-     * @param known the bookmarked state to resume scanning from, or null
+     * @param bookmarkState the bookmarked state to resume scanning from, or null
      */
-    static Chapter last(Store.Input ledger, String name, RecordPlaces.State known) throws IOException {
-        byte[] beginning = ("{\"" + CHAPTER + "\":").getBytes(StandardCharsets.UTF_8);
-        ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
+    static Chapter last(Store.Input ledger, String name, RecordPlaces.State bookmarkState) throws IOException {
+        byte[] prefix = ("{\"" + CHAPTER + "\":").getBytes(StandardCharsets.UTF_8);
+        ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         Chapter last =
-                known == null ? null : known.chapters().get(known.chapters().size() - 1);
-        long number = known == null ? 1 : known.scan().lines() + 1;
+                bookmarkState == null ? null : bookmarkState.chapters().get(bookmarkState.chapters().size() - 1);
+        long lineNumber = bookmarkState == null ? 1 : bookmarkState.scan().lines() + 1;
         int matched = 0;
-        for (long at = known == null ? 0 : known.scan().bytes(); at < ledger.size(); at += piece.limit()) {
-            piece.clear().limit((int) Math.min(PIECE_BYTES, ledger.size() - at));
-            ledger.read(at, piece);
-            piece.flip();
-            while (piece.hasRemaining()) {
-                byte next = piece.get();
+        for (long offset = bookmarkState == null ? 0 : bookmarkState.scan().bytes(); offset < ledger.size(); offset += chunk.limit()) {
+            chunk.clear().limit((int) Math.min(CHUNK_BYTES, ledger.size() - offset));
+            ledger.read(offset, chunk);
+            chunk.flip();
+            while (chunk.hasRemaining()) {
+                byte next = chunk.get();
                 if (next == '\n') {
-                    if (matched == beginning.length) {
+                    if (matched == prefix.length) {
                         last = read(
-                                JsonLinesFile.parse(line.toString(StandardCharsets.UTF_8), name, number), name, number);
+                                JsonLinesFile.parse(line.toString(StandardCharsets.UTF_8), name, lineNumber), name, lineNumber);
                     }
                     line.reset();
                     matched = 0;
-                    number++;
-                } else if (matched == beginning.length) {
+                    lineNumber++;
+                } else if (matched == prefix.length) {
                     line.write(next);
                 } else if (matched >= 0) {
-                    boolean same = next == beginning[matched];
+                    boolean same = next == prefix[matched];
                     matched = same ? matched + 1 : -1;
                     if (same) {
                         line.write(next);
@@ -129,12 +129,12 @@ final class ChapterLine {
         return last;
     }
 
-    /** Parses a chapter line. {@code name} and {@code number} locate it in error messages. */
-    static Chapter read(ObjectNode line, String name, long number) {
+    /** Parses a chapter line. {@code name} and {@code lineNumber} locate it in error messages. */
+    static Chapter read(ObjectNode line, String name, long lineNumber) {
         JsonNode chapter = line.path(CHAPTER);
         JsonNode after = line.path("after_step");
         if (!chapter.isIntegralNumber() || !after.isIntegralNumber()) {
-            throw new FormatException(name + ", line " + number
+            throw new FormatException(name + ", line " + lineNumber
                     + ": begins a chapter without a whole number under chapter and after_step: the ledger is damaged");
         }
         Map<String, String> items = new TreeMap<>();
@@ -149,7 +149,7 @@ final class ChapterLine {
                     line.path("fingerprint").isNull() ? null : new Fingerprint(items),
                     line.path("differs").asText());
         } catch (IllegalArgumentException e) {
-            throw new FormatException(name + ", line " + number + ": " + e.getMessage() + ": the ledger is damaged", e);
+            throw new FormatException(name + ", line " + lineNumber + ": " + e.getMessage() + ": the ledger is damaged", e);
         }
     }
 }

@@ -30,20 +30,20 @@ public final class JsonLinesFile implements Closeable {
     private final String path;
     private final String name;
     private final LineScan scan;
-    private final Runnable synced;
+    private final Runnable onSync;
     private Store.Output out;
     private long lastStep;
     private long chapter;
     private boolean syncFailed;
     private volatile long durableLines;
 
-    private JsonLinesFile(Store store, String path, Store.Output out, LineScan scan, Runnable synced) {
+    private JsonLinesFile(Store store, String path, Store.Output out, LineScan scan, Runnable onSync) {
         this.store = store;
         this.path = path;
         this.name = store.describe(path);
         this.out = out;
         this.scan = scan;
-        this.synced = synced;
+        this.onSync = onSync;
         this.lastStep = scan.lastStep();
         this.chapter = scan.chapter();
     }
@@ -67,15 +67,15 @@ public final class JsonLinesFile implements Closeable {
         LineScan scan = plainScan(store, folder, file);
         Bookmark mark = new Bookmark(store, folder, file, file);
         mark.read(LineScan.State.class).ifPresent(scan::skipTo);
-        return open(store, folder, file, scan, () -> mark.moveTo(scan.wholeBytes(), scan::state));
+        return open(store, folder, file, scan, () -> mark.moveTo(scan.validBytes(), scan::state));
     }
 
     private static LineScan plainScan(Store store, String folder, String file) {
         return new LineScan(store.describe(AtomicPublish.join(folder, file)), (number, offset, line) -> {});
     }
 
-    /** @param synced called whenever all lines of the scan are on the disk */
-    static JsonLinesFile open(Store store, String folder, String file, LineScan scan, Runnable synced)
+    /** @param onSync called whenever all lines of the scan are on the disk */
+    static JsonLinesFile open(Store store, String folder, String file, LineScan scan, Runnable onSync)
             throws IOException {
         String path = AtomicPublish.join(folder, file);
         store.makeFolder(folder);
@@ -84,9 +84,9 @@ public final class JsonLinesFile implements Closeable {
                 scan.read(in);
             }
         }
-        Store.Output out = store.append(path, scan.wholeBytes());
+        Store.Output out = store.append(path, scan.validBytes());
         try {
-            JsonLinesFile lines = new JsonLinesFile(store, path, out, scan, synced);
+            JsonLinesFile lines = new JsonLinesFile(store, path, out, scan, onSync);
             lines.sync();
             store.syncFolder(folder);
             return lines;
@@ -113,20 +113,20 @@ public final class JsonLinesFile implements Closeable {
             throw new FormatException(
                     name + ": a line of " + text.length + " bytes exceeds the limit of " + MAX_LINE_BYTES);
         }
-        if (out.size() != scan.wholeBytes()) {
-            cutBrokenLine();
+        if (out.size() != scan.validBytes()) {
+            truncatePartialLine();
         }
         out.write(ByteBuffer.wrap(text));
-        scan.add(line, scan.wholeBytes() + text.length);
+        scan.add(line, scan.validBytes() + text.length);
         if (line.path(STEP).isIntegralNumber()) {
             lastStep = Math.max(lastStep, line.path(STEP).longValue());
         }
     }
 
     /** Truncates the partial line that a failed write left. */
-    private void cutBrokenLine() throws IOException {
+    private void truncatePartialLine() throws IOException {
         out.close();
-        out = store.append(path, scan.wholeBytes());
+        out = store.append(path, scan.validBytes());
     }
 
     /**
@@ -149,9 +149,9 @@ public final class JsonLinesFile implements Closeable {
         return true;
     }
 
-    /** Starts chapter {@code next}, whose first step follows {@code step}. */
-    public void begin(long next, long step) {
-        chapter = next;
+    /** Starts chapter {@code nextChapter}, whose first step follows {@code step}. */
+    public void beginChapter(long nextChapter, long step) {
+        chapter = nextChapter;
         lastStep = Math.min(lastStep, step);
     }
 
@@ -175,7 +175,7 @@ public final class JsonLinesFile implements Closeable {
         out.sync();
         syncFailed = false;
         durableLines = written;
-        synced.run();
+        onSync.run();
     }
 
     /** Lines in the file. */
@@ -197,8 +197,8 @@ public final class JsonLinesFile implements Closeable {
     }
 
     /** Describes the torn line that was truncated on opening, or returns null. */
-    public String cut() {
-        return scan.cut();
+    public String truncationNote() {
+        return scan.truncationNote();
     }
 
     @Override

@@ -12,14 +12,14 @@ import org.steelworks.checkpoint.store.Store;
 final class LineCursor implements Closeable {
     private final Store.Input in;
     private final String name;
-    private final ByteBuffer piece = ByteBuffer.allocate(1 << 16).limit(0);
-    private long at;
+    private final ByteBuffer chunk = ByteBuffer.allocate(1 << 16).limit(0);
+    private long position;
     private long nextLine;
 
     LineCursor(Store.Input in, String name, long offset, long firstLine) {
         this.in = in;
         this.name = name;
-        this.at = offset;
+        this.position = offset;
         this.nextLine = firstLine;
     }
 
@@ -31,10 +31,10 @@ final class LineCursor implements Closeable {
     String next() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         while (true) {
-            if (!piece.hasRemaining()) {
+            if (!chunk.hasRemaining()) {
                 fill();
             }
-            byte b = piece.get();
+            byte b = chunk.get();
             if (b == '\n') {
                 nextLine++;
                 return line.toString(StandardCharsets.UTF_8);
@@ -44,14 +44,14 @@ final class LineCursor implements Closeable {
     }
 
     private void fill() throws IOException {
-        int count = (int) Math.min(piece.capacity(), in.size() - at);
+        int count = (int) Math.min(chunk.capacity(), in.size() - position);
         if (count <= 0) {
             throw new EOFException(name + ": ends inside line " + nextLine + ", which was there when it was opened");
         }
-        piece.clear().limit(count);
-        in.read(at, piece);
-        piece.flip();
-        at += count;
+        chunk.clear().limit(count);
+        in.read(position, chunk);
+        chunk.flip();
+        position += count;
     }
 
     @Override

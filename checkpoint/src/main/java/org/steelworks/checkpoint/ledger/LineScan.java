@@ -10,7 +10,7 @@ import org.steelworks.checkpoint.store.Store;
 
 /** Scans a JSON Lines file and finds the end of its last complete line. */
 final class LineScan {
-    private static final int PIECE_BYTES = 1 << 16;
+    private static final int CHUNK_BYTES = 1 << 16;
 
     private final String name;
     private final JsonLinesFile.LineVisitor visitor;
@@ -18,8 +18,8 @@ final class LineScan {
     private long lines;
     private long lastStep;
     private long chapter = 1;
-    private long wholeBytes;
-    private String cut;
+    private long validBytes;
+    private String truncationNote;
 
     LineScan(String name, JsonLinesFile.LineVisitor visitor) {
         this.name = name;
@@ -30,36 +30,36 @@ final class LineScan {
     record State(long bytes, long lines, long lastStep, long chapter) {}
 
     State state() {
-        return new State(wholeBytes, lines, lastStep, chapter);
+        return new State(validBytes, lines, lastStep, chapter);
     }
 
     /** The visitor does not see the skipped lines. */
     void skipTo(State state) {
-        wholeBytes = state.bytes();
+        validBytes = state.bytes();
         lines = state.lines();
         lastStep = state.lastStep();
         chapter = state.chapter();
     }
 
     void read(Store.Input in) throws IOException {
-        ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
-        for (long at = wholeBytes; at < in.size(); at += piece.limit()) {
-            piece.clear().limit((int) Math.min(PIECE_BYTES, in.size() - at));
-            in.read(at, piece);
-            take(piece.array(), piece.limit(), at, in.size());
+        ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+        for (long offset = validBytes; offset < in.size(); offset += chunk.limit()) {
+            chunk.clear().limit((int) Math.min(CHUNK_BYTES, in.size() - offset));
+            in.read(offset, chunk);
+            scanChunk(chunk.array(), chunk.limit(), offset, in.size());
         }
         if (line.size() > 0) {
-            cut = name + ": cut a torn last line of " + line.size() + " bytes after line " + lines;
+            truncationNote = name + ": cut a torn last line of " + line.size() + " bytes after line " + lines;
         }
     }
 
-    private void take(byte[] bytes, int length, long at, long fileBytes) {
+    private void scanChunk(byte[] bytes, int length, long offset, long fileBytes) {
         int start = 0;
         for (int i = 0; i < length; i++) {
             if (bytes[i] == '\n') {
                 line.write(bytes, start, i - start);
                 start = i + 1;
-                end(at + start, fileBytes);
+                finishLine(offset + start, fileBytes);
             }
         }
         line.write(bytes, start, length - start);
@@ -69,31 +69,31 @@ final class LineScan {
         }
     }
 
-    private void end(long nextLine, long fileBytes) {
+    private void finishLine(long endOffset, long fileBytes) {
         String text = line.toString(StandardCharsets.UTF_8);
         ObjectNode object;
         try {
             object = JsonLinesFile.parse(text, name, lines + 1);
         } catch (IllegalArgumentException e) {
-            if (nextLine != fileBytes) {
+            if (endOffset != fileBytes) {
                 throw new FormatException(e.getMessage() + "; only a last line may be torn: the file is damaged", e);
             }
-            cut = name + ": cut a torn last line after line " + lines + ": " + e.getMessage();
+            truncationNote = name + ": cut a torn last line after line " + lines + ": " + e.getMessage();
             line.reset();
             return;
         }
         line.reset();
-        add(object, nextLine);
+        add(object, endOffset);
     }
 
-    /** Records the next complete line, which ends at byte {@code nextLine}. */
-    void add(ObjectNode object, long nextLine) {
+    /** Records the next complete line, which ends at byte {@code endOffset}. */
+    void add(ObjectNode object, long endOffset) {
         lines++;
-        long of = object.path(JsonLinesFile.CHAPTER).asLong(chapter);
-        lastStep = Math.max(of > chapter ? 0 : lastStep, object.path("step").asLong(0));
-        chapter = Math.max(chapter, of);
-        visitor.line(lines, wholeBytes, object);
-        wholeBytes = nextLine;
+        long lineChapter = object.path(JsonLinesFile.CHAPTER).asLong(chapter);
+        lastStep = Math.max(lineChapter > chapter ? 0 : lastStep, object.path("step").asLong(0));
+        chapter = Math.max(chapter, lineChapter);
+        visitor.line(lines, validBytes, object);
+        validBytes = endOffset;
     }
 
     long lines() {
@@ -108,11 +108,11 @@ final class LineScan {
         return chapter;
     }
 
-    long wholeBytes() {
-        return wholeBytes;
+    long validBytes() {
+        return validBytes;
     }
 
-    String cut() {
-        return cut;
+    String truncationNote() {
+        return truncationNote;
     }
 }

@@ -27,21 +27,21 @@ final class RecordLine {
         return line;
     }
 
-    /** Parses a step line. {@code name} and {@code number} locate it in error messages. */
-    static StepRecord read(ObjectNode line, String name, long number) {
+    /** Parses a step line. {@code name} and {@code lineNumber} locate it in error messages. */
+    static StepRecord read(ObjectNode line, String name, long lineNumber) {
         try {
             JsonNode weights = line.path("weights");
             JsonNode samples = line.path("samples");
             return new StepRecord(
-                    whole(line.path("step")),
+                    requireLong(line.path("step")),
                     outcome(line.path("outcome").asText()),
                     Digest128.parse(line.path("gradient").asText()),
                     weights.isTextual() ? Digest128.parse(weights.asText()) : null,
-                    whole(samples.path(0)),
-                    whole(samples.path(1)),
+                    requireLong(samples.path(0)),
+                    requireLong(samples.path(1)),
                     line.has("answers") ? Digest128.parse(line.path("answers").asText()) : null);
         } catch (IllegalArgumentException e) {
-            throw new FormatException(name + ", line " + number + ": " + e.getMessage() + ": the ledger is damaged", e);
+            throw new FormatException(name + ", line " + lineNumber + ": " + e.getMessage() + ": the ledger is damaged", e);
         }
     }
 
@@ -51,7 +51,7 @@ final class RecordLine {
                         () -> new IllegalArgumentException("outcome '" + key + "' is neither applied nor skipped"));
     }
 
-    private static long whole(JsonNode value) {
+    private static long requireLong(JsonNode value) {
         if (!value.isIntegralNumber()) {
             throw new IllegalArgumentException("a whole number is missing");
         }

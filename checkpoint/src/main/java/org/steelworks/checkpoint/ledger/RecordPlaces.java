@@ -19,7 +19,7 @@ import org.steelworks.core.ledger.StepRecord;
  */
 final class RecordPlaces implements Closeable {
     /** The number of lines between index entries. */
-    private static final int INDEX_EVERY = 1024;
+    private static final int INDEX_INTERVAL = 1024;
 
     /** A range of steps on consecutive lines. It ends at the next part or the newest step. */
     record Part(long firstStep, long firstLine, List<Long> index) {
@@ -73,23 +73,23 @@ final class RecordPlaces implements Closeable {
     }
 
     /** Validates a ledger line and adds it to the index. */
-    void scanned(long number, long offset, ObjectNode line) {
-        if (ChapterLine.is(line)) {
-            begun(ChapterLine.read(line, name, number), number);
+    void addLine(long lineNumber, long offset, ObjectNode line) {
+        if (ChapterLine.isChapterLine(line)) {
+            addChapter(ChapterLine.read(line, name, lineNumber), lineNumber);
             ChapterLine.fork(line).ifPresent(fork -> forks.put(chapter().number(), fork));
             return;
         }
-        StepRecord record = RecordLine.read(line, name, number);
+        StepRecord record = RecordLine.read(line, name, lineNumber);
         if (record.step() != lastStep + 1) {
-            throw new FormatException(name + ", line " + number + ": holds step " + record.step() + ", expected step "
+            throw new FormatException(name + ", line " + lineNumber + ": holds step " + record.step() + ", expected step "
                     + (lastStep + 1) + ": the ledger is damaged");
         }
-        remember(record.step(), number, offset);
+        addStep(record.step(), lineNumber, offset);
     }
 
-    private void begun(Chapter chapter, long number) {
+    private void addChapter(Chapter chapter, long lineNumber) {
         if (chapter.number() != chapter().number() + 1 || chapter.step() > lastStep) {
-            throw new FormatException(name + ", line " + number + ": begins chapter " + chapter.number()
+            throw new FormatException(name + ", line " + lineNumber + ": begins chapter " + chapter.number()
                     + " after step " + chapter.step() + ", but chapter "
                     + chapter().number() + " is at step " + lastStep
                     + ": the ledger is damaged");
@@ -103,14 +103,14 @@ final class RecordPlaces implements Closeable {
         partEnded = true;
     }
 
-    /** Indexes the newest step, whose line {@code number} starts at byte {@code offset}. */
-    private void remember(long step, long number, long offset) {
+    /** Indexes the newest step, whose line {@code lineNumber} starts at byte {@code offset}. */
+    private void addStep(long step, long lineNumber, long offset) {
         if (partEnded) {
-            parts.add(new Part(step, number, new ArrayList<>()));
+            parts.add(new Part(step, lineNumber, new ArrayList<>()));
             partEnded = false;
         }
         Part part = parts.get(parts.size() - 1);
-        if ((step - part.firstStep()) % INDEX_EVERY == 0) {
+        if ((step - part.firstStep()) % INDEX_INTERVAL == 0) {
             part.index().add(offset);
         }
         lastStep = step;
@@ -148,16 +148,16 @@ final class RecordPlaces implements Closeable {
             throw new IllegalArgumentException(name + " holds the steps 1.." + lastStep + ", not step " + step);
         }
         Part part = partOf(step);
-        long number = part.line(step);
-        boolean behind = cursor == null || cursorPart != part || cursor.nextLine() > number || cursorEnd < step;
-        if (behind || number - cursor.nextLine() > INDEX_EVERY) {
+        long lineNumber = part.line(step);
+        boolean mustSeek = cursor == null || cursorPart != part || cursor.nextLine() > lineNumber || cursorEnd < step;
+        if (mustSeek || lineNumber - cursor.nextLine() > INDEX_INTERVAL) {
             moveCursor(part, step);
         }
         String line = cursor.next();
-        while (cursor.nextLine() <= number) {
+        while (cursor.nextLine() <= lineNumber) {
             line = cursor.next();
         }
-        return RecordLine.read(JsonLinesFile.parse(line, name, number), name, number);
+        return RecordLine.read(JsonLinesFile.parse(line, name, lineNumber), name, lineNumber);
     }
 
     private Part partOf(long step) {
@@ -172,8 +172,8 @@ final class RecordPlaces implements Closeable {
         close();
         cursorPart = part;
         cursorEnd = lastStep;
-        int slot = (int) ((step - part.firstStep()) / INDEX_EVERY);
-        long firstLine = part.firstLine() + (long) slot * INDEX_EVERY;
+        int slot = (int) ((step - part.firstStep()) / INDEX_INTERVAL);
+        long firstLine = part.firstLine() + (long) slot * INDEX_INTERVAL;
         cursor = new LineCursor(store.open(path), name, part.index().get(slot), firstLine);
     }
 

@@ -37,15 +37,15 @@ public final class StepLedgerFile implements Closeable {
     public record Differs(String reason) implements Answer {}
 
     private final String name;
-    private final RecordPlaces places;
+    private final RecordPlaces index;
     private final JsonLinesFile lines;
     private volatile long durable;
 
-    private StepLedgerFile(String name, RecordPlaces places, JsonLinesFile lines) {
+    private StepLedgerFile(String name, RecordPlaces index, JsonLinesFile lines) {
         this.name = name;
-        this.places = places;
+        this.index = index;
         this.lines = lines;
-        this.durable = places.lastStep();
+        this.durable = index.lastStep();
     }
 
     /**
@@ -57,16 +57,16 @@ public final class StepLedgerFile implements Closeable {
      */
     public static StepLedgerFile open(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, FILE);
-        RecordPlaces places = new RecordPlaces(store, path);
-        LineScan scan = new LineScan(store.describe(path), places::scanned);
+        RecordPlaces index = new RecordPlaces(store, path);
+        LineScan scan = new LineScan(store.describe(path), index::addLine);
         Bookmark mark = bookmark(store, folder);
         mark.read(RecordPlaces.State.class).ifPresent(state -> {
-            places.restore(state);
+            index.restore(state);
             scan.skipTo(state.scan());
         });
         JsonLinesFile lines = JsonLinesFile.open(
-                store, folder, FILE, scan, () -> mark.moveTo(scan.wholeBytes(), () -> places.state(scan)));
-        return new StepLedgerFile(store.describe(path), places, lines);
+                store, folder, FILE, scan, () -> mark.moveTo(scan.validBytes(), () -> index.state(scan)));
+        return new StepLedgerFile(store.describe(path), index, lines);
     }
 
     static Bookmark bookmark(Store store, String folder) {
@@ -117,24 +117,24 @@ public final class StepLedgerFile implements Closeable {
             throw new IllegalArgumentException(
                     name + ": a fork cannot begin after step " + fork.step() + ": the ledger is at step " + lastStep());
         }
-        Chapter chapter = new Chapter(chapter().number() + 1, fork.step(), fingerprint, fork.sentence());
+        Chapter chapter = new Chapter(chapter().number() + 1, fork.step(), fingerprint, fork.describe());
         lines.append(ChapterLine.write(chapter, fork));
         sync();
     }
 
     /** Returns the newest chapter. The ledger stores no fingerprint for the first chapter. */
     public Chapter chapter() {
-        return places.chapter();
+        return index.chapter();
     }
 
     /** Returns the first chapter, all that still have valid steps, and the newest, in order. */
     public List<Chapter> chapters() {
-        return places.chapters();
+        return index.chapters();
     }
 
     /** The record of a step from 1 to {@link #lastStep}; reading steps in order is fast. */
     public StepRecord read(long step) throws IOException {
-        return places.read(step);
+        return index.read(step);
     }
 
     /** Forces all recorded steps to the disk. */
@@ -146,7 +146,7 @@ public final class StepLedgerFile implements Closeable {
 
     /** Returns the newest recorded step, or 0 if there is none. */
     public long lastStep() {
-        return places.lastStep();
+        return index.lastStep();
     }
 
     /** Returns the newest durable step, or 0 if there is none. */
@@ -155,14 +155,14 @@ public final class StepLedgerFile implements Closeable {
     }
 
     /** Describes the torn line that was truncated on opening, or returns null. */
-    public String cut() {
-        return lines.cut();
+    public String truncationNote() {
+        return lines.truncationNote();
     }
 
     @Override
     public void close() throws IOException {
         try (lines) {
-            places.close();
+            index.close();
         }
     }
 }

@@ -18,12 +18,12 @@ import org.steelworks.core.ledger.StepRecord;
  * Not thread-safe.
  */
 public final class StepLedgerReader implements Closeable {
-    private static final int END_BYTES = 1 << 16;
+    private static final int TAIL_BYTES = 1 << 16;
 
-    private final RecordPlaces places;
+    private final RecordPlaces index;
 
-    private StepLedgerReader(RecordPlaces places) {
-        this.places = places;
+    private StepLedgerReader(RecordPlaces index) {
+        this.index = index;
     }
 
     /**
@@ -40,12 +40,12 @@ public final class StepLedgerReader implements Closeable {
             throw new NoSuchFileException(store.describe(path)
                     + ": there is no such file; specify a run's folder (the --dir of steel train)");
         }
-        RecordPlaces places = new RecordPlaces(store, path);
-        LineScan scan = new LineScan(store.describe(path), places::scanned);
+        RecordPlaces index = new RecordPlaces(store, path);
+        LineScan scan = new LineScan(store.describe(path), index::addLine);
         try (Store.Input in = store.open(path)) {
             scan.read(in);
         }
-        return new StepLedgerReader(places);
+        return new StepLedgerReader(index);
     }
 
     /**
@@ -60,22 +60,22 @@ public final class StepLedgerReader implements Closeable {
             return 0;
         }
         try (Store.Input in = store.open(path)) {
-            long start = Math.max(0, in.size() - END_BYTES);
-            ByteBuffer end = ByteBuffer.allocate((int) (in.size() - start));
-            in.read(start, end);
-            String text = new String(end.array(), StandardCharsets.UTF_8);
+            long start = Math.max(0, in.size() - TAIL_BYTES);
+            ByteBuffer tail = ByteBuffer.allocate((int) (in.size() - start));
+            in.read(start, tail);
+            String text = new String(tail.array(), StandardCharsets.UTF_8);
             // Ignore an unterminated line left by a crash.
             text = text.substring(0, text.lastIndexOf('\n') + 1);
-            int before = text.lastIndexOf('\n', text.length() - 2);
-            if (text.endsWith("\n") && (before >= 0 || start == 0)) {
-                ObjectNode last = JsonLinesFile.parse(text.substring(before + 1), path, 0);
+            int previousNewline = text.lastIndexOf('\n', text.length() - 2);
+            if (text.endsWith("\n") && (previousNewline >= 0 || start == 0)) {
+                ObjectNode last = JsonLinesFile.parse(text.substring(previousNewline + 1), path, 0);
                 return last.path("step").asLong(last.path("after_step").asLong());
             }
         } catch (IllegalArgumentException torn) {
             // The last line is damaged. Fall back to a full scan.
         }
-        try (StepLedgerReader whole = open(store, folder)) {
-            return whole.lastStep();
+        try (StepLedgerReader reader = open(store, folder)) {
+            return reader.lastStep();
         }
     }
 
@@ -88,11 +88,11 @@ public final class StepLedgerReader implements Closeable {
     public static Chapter chapter(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, StepLedgerFile.FILE);
         if (store.exists(path)) {
-            RecordPlaces.State known = StepLedgerFile.bookmark(store, folder)
+            RecordPlaces.State bookmarkState = StepLedgerFile.bookmark(store, folder)
                     .read(RecordPlaces.State.class)
                     .orElse(null);
             try (Store.Input in = store.open(path)) {
-                Chapter last = ChapterLine.last(in, store.describe(path), known);
+                Chapter last = ChapterLine.last(in, store.describe(path), bookmarkState);
                 if (last != null) {
                     return last;
                 }
@@ -103,17 +103,17 @@ public final class StepLedgerReader implements Closeable {
 
     /** Returns the newest step, or 0 if there is none. */
     public long lastStep() {
-        return places.lastStep();
+        return index.lastStep();
     }
 
     /** The record of a step from 1 to {@link #lastStep}; reading steps in order is fast. */
     public StepRecord read(long step) throws IOException {
-        return places.read(step);
+        return index.read(step);
     }
 
     /** Returns the first chapter (without a fingerprint), all that still have valid steps, and the newest, in order. */
     public List<Chapter> chapters() {
-        return places.chapters();
+        return index.chapters();
     }
 
     /**
@@ -121,16 +121,16 @@ public final class StepLedgerReader implements Closeable {
      * that begin a fork.
      */
     public List<Chapter> replayChapters() {
-        return chapters().stream().filter(chapter -> !places.isFork(chapter)).toList();
+        return chapters().stream().filter(chapter -> !index.isFork(chapter)).toList();
     }
 
     /** Returns the fork points of the run and its ancestors, oldest first. */
     public List<Fork> forks() {
-        return places.forks();
+        return index.forks();
     }
 
     @Override
     public void close() throws IOException {
-        places.close();
+        index.close();
     }
 }

@@ -34,7 +34,7 @@ public final class StepPrefix {
                     new DirectoryStore(file.getParent()).open(file.getFileName().toString())) {
                 scan.read(in);
             }
-            prefix.bytes = prefix.endsHere ? scan.wholeBytes() : prefix.bytes;
+            prefix.bytes = prefix.endsHere ? scan.validBytes() : prefix.bytes;
         }
         return step == 0 || prefix.bytes > 0 ? Optional.of(prefix) : Optional.empty();
     }

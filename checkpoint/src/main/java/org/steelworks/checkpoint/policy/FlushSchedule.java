@@ -20,15 +20,15 @@ public record FlushSchedule(int lines, long periodNs) {
     }
 
     /**
-     * @param unforced the number of lines written but not yet synced
+     * @param unsyncedLines the number of lines written but not yet synced
      * @param oldestAgeNs the age of the oldest such line
      */
-    public Decision decide(int unforced, long oldestAgeNs) {
-        if (unforced == 0) {
+    public Decision decide(int unsyncedLines, long oldestAgeNs) {
+        if (unsyncedLines == 0) {
             return new Decision(false, "nothing waits");
         }
-        if (unforced >= lines) {
-            return new Decision(true, unforced + " lines wait, the limit is " + lines);
+        if (unsyncedLines >= lines) {
+            return new Decision(true, unsyncedLines + " lines wait, the limit is " + lines);
         }
         if (oldestAgeNs >= periodNs) {
             return new Decision(
@@ -36,6 +36,6 @@ public record FlushSchedule(int lines, long periodNs) {
                     "the oldest line waits " + oldestAgeNs / 1_000_000 + " ms, the limit is " + periodNs / 1_000_000
                             + " ms");
         }
-        return new Decision(false, unforced + " lines wait, less than " + lines + " and not long enough");
+        return new Decision(false, unsyncedLines + " lines wait, less than " + lines + " and not long enough");
     }
 }

@@ -60,15 +60,15 @@ public final class RecoveryRule {
      *
      * @param recipeDigest the run's recipe digest
      * @param fingerprint the current workers' fingerprint, or null to accept any
-     * @param opening the step after which the current chapter began, or 0 for the first chapter. That step's checkpoint
+     * @param chapterStartStep the step after which the current chapter began, or 0 for the first chapter. That step's checkpoint
      *     is accepted with any fingerprint, and earlier ones are rejected
      * @param forced whether to accept another recipe or fingerprint, at the cost of bit-exactness
      */
-    public record Wanted(String recipeDigest, Fingerprint fingerprint, long opening, boolean forced) {
+    public record Wanted(String recipeDigest, Fingerprint fingerprint, long chapterStartStep, boolean forced) {
 
         /** Returns the requirements of a run in the given chapter. */
-        public static Wanted of(String recipeDigest, Chapter present) {
-            return new Wanted(recipeDigest, present.fingerprint(), present.step(), false);
+        public static Wanted of(String recipeDigest, Chapter chapter) {
+            return new Wanted(recipeDigest, chapter.fingerprint(), chapter.step(), false);
         }
     }
 
@@ -96,37 +96,37 @@ public final class RecoveryRule {
     private RecoveryRule() {}
 
     /** Chooses among the candidates, which may be in any order. */
-    public static Decision decide(List<Candidate> candidates, Wanted wanted) {
+    public static Decision decide(List<Candidate> candidates, Wanted requirements) {
         List<Candidate> newestFirst = new ArrayList<>(candidates);
         newestFirst.sort(Comparator.comparingLong(Candidate::step).reversed());
-        List<Reason> passedOver = new ArrayList<>();
+        List<Reason> skipped = new ArrayList<>();
         for (Candidate candidate : newestFirst) {
             String unusable = unusable(candidate);
-            String foreign = unusable == null ? foreign(candidate, wanted) : null;
-            if (unusable != null || (foreign != null && !wanted.forced())) {
-                passedOver.add(
-                        ReasonCode.CHECKPOINT_SKIPPED.of(candidate.step(), unusable != null ? unusable : foreign));
+            String mismatch = unusable == null ? mismatch(candidate, requirements) : null;
+            if (unusable != null || (mismatch != null && !requirements.forced())) {
+                skipped.add(
+                        ReasonCode.CHECKPOINT_SKIPPED.of(candidate.step(), unusable != null ? unusable : mismatch));
             } else if (candidate.checksums() == Checksums.UNKNOWN) {
                 return new Verify(
-                        candidate.step(), with(ReasonCode.CHECKPOINT_UNCHECKED.of(candidate.step()), passedOver));
+                        candidate.step(), withSkipped(ReasonCode.CHECKPOINT_UNCHECKED.of(candidate.step()), skipped));
             } else {
-                Reason inexact = foreign == null ? Reason.NONE : ReasonCode.CHECKPOINT_FORCED.of(foreign);
+                Reason inexact = mismatch == null ? Reason.NONE : ReasonCode.CHECKPOINT_FORCED.of(mismatch);
                 return new Take(
                         candidate.step(),
-                        foreign == null,
-                        with(ReasonCode.CHECKPOINT_CHOSEN.of(candidate.step()).with(inexact), passedOver));
+                        mismatch == null,
+                        withSkipped(ReasonCode.CHECKPOINT_CHOSEN.of(candidate.step()).with(inexact), skipped));
             }
         }
-        if (wanted.opening() > 0) {
-            return new Lost(with(ReasonCode.CHAPTER_CHECKPOINT_LOST.of(wanted.opening()), passedOver));
+        if (requirements.chapterStartStep() > 0) {
+            return new Lost(withSkipped(ReasonCode.CHAPTER_CHECKPOINT_LOST.of(requirements.chapterStartStep()), skipped));
         }
         return new StartFresh(
                 candidates.isEmpty()
                         ? ReasonCode.NO_CHECKPOINT.of()
-                        : with(ReasonCode.NO_USABLE_CHECKPOINT.of(), passedOver));
+                        : withSkipped(ReasonCode.NO_USABLE_CHECKPOINT.of(), skipped));
     }
 
-    private static Reason with(Reason reason, List<Reason> skipped) {
+    private static Reason withSkipped(Reason reason, List<Reason> skipped) {
         return reason.with(Reason.all(skipped));
     }
 
@@ -137,16 +137,16 @@ public final class RecoveryRule {
         return candidate.checksums() == Checksums.FAIL ? "damaged: " + candidate.checksumFault() : null;
     }
 
-    private static String foreign(Candidate candidate, Wanted wanted) {
-        if (!candidate.recipeDigest().equals(wanted.recipeDigest())) {
-            return "recipe digest " + candidate.recipeDigest() + " is not this run's " + wanted.recipeDigest();
+    private static String mismatch(Candidate candidate, Wanted requirements) {
+        if (!candidate.recipeDigest().equals(requirements.recipeDigest())) {
+            return "recipe digest " + candidate.recipeDigest() + " is not this run's " + requirements.recipeDigest();
         }
-        if (candidate.step() < wanted.opening()) {
+        if (candidate.step() < requirements.chapterStartStep()) {
             return "of an earlier chapter";
         }
-        boolean opens = wanted.opening() > 0 && candidate.step() == wanted.opening();
-        return wanted.fingerprint() == null || opens
+        boolean startsChapter = requirements.chapterStartStep() > 0 && candidate.step() == requirements.chapterStartStep();
+        return requirements.fingerprint() == null || startsChapter
                 ? null
-                : wanted.fingerprint().difference(candidate.fingerprint()).orElse(null);
+                : requirements.fingerprint().difference(candidate.fingerprint()).orElse(null);
     }
 }

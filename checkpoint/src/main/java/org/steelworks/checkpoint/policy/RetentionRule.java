@@ -48,9 +48,9 @@ public final class RetentionRule {
             return new Decision(List.of(), valid + " valid checkpoints, fewer than the " + keep + " to keep");
         }
         long untimedLimit =
-                oldestKept(published.stream().filter(one -> !one.timed()).toList(), keep);
+                oldestKept(published.stream().filter(checkpoint -> !checkpoint.timed()).toList(), keep);
         List<Long> delete = published.stream()
-                .filter(one -> one.step() < (one.timed() ? limit : untimedLimit) && !permanent.test(one.step()))
+                .filter(checkpoint -> checkpoint.step() < (checkpoint.timed() ? limit : untimedLimit) && !permanent.test(checkpoint.step()))
                 .map(Published::step)
                 .sorted()
                 .toList();

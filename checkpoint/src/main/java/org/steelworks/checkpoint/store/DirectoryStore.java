@@ -75,7 +75,7 @@ public final class DirectoryStore implements Store {
 
     @Override
     public void makeFolder(String folder) throws IOException {
-        make(resolve(folder));
+        createDurably(resolve(folder));
     }
 
     @Override
@@ -114,11 +114,11 @@ public final class DirectoryStore implements Store {
         return resolved;
     }
 
-    private static void make(Path folder) throws IOException {
+    private static void createDurably(Path folder) throws IOException {
         if (Files.isDirectory(folder)) {
             return;
         }
-        make(folder.getParent());
+        createDurably(folder.getParent());
         try {
             Files.createDirectory(folder);
         } catch (FileAlreadyExistsException e) {
@@ -185,22 +185,22 @@ public final class DirectoryStore implements Store {
 
         @Override
         public void read(long position, ByteBuffer out) throws IOException {
-            long at = position;
+            long offset = position;
             while (out.hasRemaining()) {
-                int count = read(out, at);
+                int count = read(out, offset);
                 if (count < 0) {
-                    throw new EOFException(name + ": ends at byte " + at + ", " + out.remaining()
+                    throw new EOFException(name + ": ends at byte " + offset + ", " + out.remaining()
                             + " more bytes were expected: truncated");
                 }
-                at += count;
+                offset += count;
             }
         }
 
-        private int read(ByteBuffer out, long at) throws IOException {
+        private int read(ByteBuffer out, long offset) throws IOException {
             try {
-                return channel.read(out, at);
+                return channel.read(out, offset);
             } catch (IOException e) {
-                throw new IOException(name + ": reading at byte " + at + " failed: " + e.getMessage(), e);
+                throw new IOException(name + ": reading at byte " + offset + " failed: " + e.getMessage(), e);
             }
         }
 

@@ -26,9 +26,9 @@ public final class SafetensorsReader implements Closeable {
             if (in.size() < 10) {
                 throw new FormatException(name + ": " + in.size() + " bytes are too few for a safetensors file");
             }
-            ByteBuffer first8 = ByteBuffer.allocate(8);
-            in.read(0, first8);
-            byte[] json = new byte[SafetensorsHeader.jsonBytes(first8.flip(), in.size(), name)];
+            ByteBuffer lengthPrefix = ByteBuffer.allocate(8);
+            in.read(0, lengthPrefix);
+            byte[] json = new byte[SafetensorsHeader.jsonBytes(lengthPrefix.flip(), in.size(), name)];
             in.read(8, ByteBuffer.wrap(json));
             return new SafetensorsReader(in, SafetensorsHeader.parse(json, in.size(), name), name);
         } catch (IOException | RuntimeException e) {
@@ -50,14 +50,14 @@ public final class SafetensorsReader implements Closeable {
     /**
      * Fills {@code out} up to its limit with bytes of a tensor.
      *
-     * @param first first byte inside the tensor
+     * @param offset first byte inside the tensor
      */
-    public void read(SafetensorsHeader.Entry tensor, long first, ByteBuffer out) throws IOException {
-        if (first < 0 || first + out.remaining() > tensor.bytes()) {
-            throw new IllegalArgumentException(name + ": bytes " + first + " to " + (first + out.remaining())
+    public void read(SafetensorsHeader.Entry tensor, long offset, ByteBuffer out) throws IOException {
+        if (offset < 0 || offset + out.remaining() > tensor.bytes()) {
+            throw new IllegalArgumentException(name + ": bytes " + offset + " to " + (offset + out.remaining())
                     + " are not inside tensor " + tensor.name() + " of " + tensor.bytes() + " bytes");
         }
-        in.read(header.dataStart() + tensor.begin() + first, out);
+        in.read(header.dataStart() + tensor.begin() + offset, out);
     }
 
     @Override

@@ -63,7 +63,7 @@ class CheckpointKeeperActorTest {
         return SampleState.write(store, step, SampleState.TINY, MEMBERS);
     }
 
-    private Request asked() throws InterruptedException {
+    private Request awaitLedgerRequest() throws InterruptedException {
         Request request = gate.poll(5, TimeUnit.SECONDS);
         assertThat(request).as("the ledger was asked within 5 s").isNotNull();
         return request;
@@ -72,7 +72,7 @@ class CheckpointKeeperActorTest {
     private void save(ActorRef<CheckpointKeeper.Command> keeper, long step) throws Exception {
         keeper.tell(begin(step));
         write(step).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        Request request = asked();
+        Request request = awaitLedgerRequest();
         request.answer().complete(request.step());
         assertThat(probe.expectMessageClass(CheckpointKeeper.Published.class).step())
                 .isEqualTo(step);
@@ -88,7 +88,7 @@ class CheckpointKeeperActorTest {
         assertThat(gate).isEmpty();
 
         keeper.tell(new CheckpointKeeper.PartWritten(3, groups.get(1)));
-        Request request = asked();
+        Request request = awaitLedgerRequest();
         assertThat(store.list("")).containsExactly("step-00000010.tmp");
         request.answer().complete(12L);
 
@@ -105,7 +105,7 @@ class CheckpointKeeperActorTest {
 
         keeper.tell(begin(10));
 
-        asked().answer().complete(10L);
+        awaitLedgerRequest().answer().complete(10L);
         probe.expectMessageClass(CheckpointKeeper.Published.class);
     }
 
@@ -122,7 +122,7 @@ class CheckpointKeeperActorTest {
         assertThat(gate).isEmpty();
 
         keeper.tell(new CheckpointKeeper.PartWritten(3, groups.get(1)));
-        asked().answer().complete(10L);
+        awaitLedgerRequest().answer().complete(10L);
         probe.expectMessageClass(CheckpointKeeper.Published.class);
     }
 
@@ -140,14 +140,14 @@ class CheckpointKeeperActorTest {
                 .contains("step 10 is still in flight")
                 .contains("a/w0");
         write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        asked().answer().complete(10L);
+        awaitLedgerRequest().answer().complete(10L);
         assertThat(probe.expectMessageClass(CheckpointKeeper.Published.class).step())
                 .isEqualTo(10);
         assertThat(store.list("")).containsExactly("step-00000010");
     }
 
     @Test
-    void shouldGoOnAfterAFailedPartAndPublishTheNext() throws Exception {
+    void shouldPublishTheNextCheckpointAfterAFailedPart() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         save(keeper, 10);
         keeper.tell(begin(20));
@@ -168,7 +168,7 @@ class CheckpointKeeperActorTest {
         save(keeper, 10);
         keeper.tell(begin(20));
         write(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        Request request = asked();
+        Request request = awaitLedgerRequest();
         store.limitBytes(store.usedBytes());
         request.answer().complete(20L);
 
@@ -185,7 +185,7 @@ class CheckpointKeeperActorTest {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         keeper.tell(begin(10));
         write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        Request late = asked();
+        Request late = awaitLedgerRequest();
         keeper.tell(new CheckpointKeeper.Abandon(10, "generation 3"));
         probe.expectMessage(new CheckpointKeeper.Abandoned(10, "generation 3"));
 
@@ -193,7 +193,7 @@ class CheckpointKeeperActorTest {
         late.answer().complete(10L);
         probe.expectNoMessage();
         write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        asked().answer().complete(10L);
+        awaitLedgerRequest().answer().complete(10L);
         probe.expectMessageClass(CheckpointKeeper.Published.class);
     }
 
@@ -202,7 +202,7 @@ class CheckpointKeeperActorTest {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         keeper.tell(begin(10));
         write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        asked().answer().complete(9L);
+        awaitLedgerRequest().answer().complete(9L);
         assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class)
                         .reason()
                         .english())
@@ -210,7 +210,7 @@ class CheckpointKeeperActorTest {
 
         keeper.tell(begin(20));
         write(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        asked().answer().completeExceptionally(new IOException("disk gone"));
+        awaitLedgerRequest().answer().completeExceptionally(new IOException("disk gone"));
         assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class)
                         .reason()
                         .english())
@@ -219,7 +219,7 @@ class CheckpointKeeperActorTest {
     }
 
     @Test
-    void shouldRemoveWhatACrashLeftAtAColdStart() throws Exception {
+    void shouldRemoveTemporaryFoldersAtAColdStart() throws Exception {
         write(40);
         ActorRef<CheckpointKeeper.Command> keeper = spawn(CheckpointKeeper.Leftovers.CLEAR);
         keeper.tell(begin(50));
@@ -230,13 +230,13 @@ class CheckpointKeeperActorTest {
     }
 
     @Test
-    void shouldLeaveWhatMembersMayBeWritingToASuccessor() throws Exception {
+    void shouldKeepTemporaryFoldersAfterAFailover() throws Exception {
         write(5);
         List<BucketGroup> groups = write(10);
         ActorRef<CheckpointKeeper.Command> keeper = spawn(CheckpointKeeper.Leftovers.KEEP);
         keeper.tell(begin(10));
         groups.forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        asked().answer().complete(10L);
+        awaitLedgerRequest().answer().complete(10L);
         probe.expectMessageClass(CheckpointKeeper.Published.class);
 
         assertThat(store.list("")).containsExactly("step-00000010");

@@ -110,11 +110,11 @@ class CheckpointCrashTest {
     void shouldKeepTheOldOneAndTryAgainWhenTheDiskIsFull() throws IOException {
         CrashingStore store = new CrashingStore(3);
         save(store, 10, 1);
-        long one = store.usedBytes();
-        for (long room = 0; room < one; room += 97) {
-            store.limitBytes(one + room);
+        long checkpointBytes = store.usedBytes();
+        for (long freeBytes = 0; freeBytes < checkpointBytes; freeBytes += 97) {
+            store.limitBytes(checkpointBytes + freeBytes);
             assertThatThrownBy(() -> save(store, 20, 1))
-                    .as("room for %d bytes", room)
+                    .as("room for %d bytes", freeBytes)
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("No space left");
             assertThat(newestValid(store)).isEqualTo(10);

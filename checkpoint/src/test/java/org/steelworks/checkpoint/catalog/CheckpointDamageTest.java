@@ -47,21 +47,21 @@ class CheckpointDamageTest {
     }
 
     @Test
-    void shouldNameEveryDamageAndTakeTheOlderOne(Random random) throws IOException {
+    void shouldReportAnyDamageAndUseTheOlderCheckpoint(Random random) throws IOException {
         List<String> names = List.of("manifest.json", "buckets-a-w0.safetensors", "buckets-b-w0.safetensors");
         for (int i = 0; i < DAMAGES; i++) {
             Path file = newest.resolve(names.get(random.nextInt(names.size())));
             byte[] good = Files.readAllBytes(file);
 
             String damage = damage(file, good, random);
-            assertPassedOver(file, "damage " + i + ", " + damage);
+            assertSkipped(file, "damage " + i + ", " + damage);
 
             Files.write(file, good);
         }
         assertThat(catalog.recover(WANTED).checkpoint().name()).isEqualTo(newest.toString());
     }
 
-    private void assertPassedOver(Path file, String damage) throws IOException {
+    private void assertSkipped(Path file, String damage) throws IOException {
         CheckpointCatalog.Recovery recovery = catalog.recover(WANTED);
         assertThat(recovery.checkpoint()).as(damage + ": " + recovery.reason()).isNotNull();
         assertThat(recovery.checkpoint().manifest().facts().step()).as(damage).isEqualTo(10);

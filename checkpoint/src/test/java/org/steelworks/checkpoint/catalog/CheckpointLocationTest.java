@@ -42,7 +42,7 @@ class CheckpointLocationTest {
     }
 
     @Test
-    void shouldUnderstandRunsFoldersOfCheckpointsAndCheckpoints() throws IOException {
+    void shouldResolveARunACheckpointsFolderOrACheckpoint() throws IOException {
         assertThat(step(run)).isEqualTo(20);
         assertThat(step(run.resolve("checkpoints"))).isEqualTo(20);
         assertThat(step(run.resolve("checkpoints/step-00000010"))).isEqualTo(10);
@@ -50,7 +50,7 @@ class CheckpointLocationTest {
     }
 
     @Test
-    void shouldPassOverADamagedOneAndSaySo() throws IOException {
+    void shouldSkipAndReportADamagedCheckpoint() throws IOException {
         Path file = run.resolve("checkpoints/step-00000020/buckets-a-w0.safetensors");
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length - 1] ^= 1;
@@ -69,7 +69,7 @@ class CheckpointLocationTest {
     }
 
     @Test
-    void shouldPassOverWhatALaterChapterSuperseded() throws IOException {
+    void shouldSkipCheckpointsSupersededByALaterChapter() throws IOException {
         Chapter second = Chapter.first(SampleState.FINGERPRINT).next(10, new Fingerprint(Map.of("threads", "7")));
         try (StepLedgerFile ledger = StepLedgerFile.open(new DirectoryStore(run), "")) {
             for (long s = 1; s <= 20; s++) {
@@ -88,7 +88,7 @@ class CheckpointLocationTest {
     }
 
     @Test
-    void shouldSayThatThereIsNone() throws IOException {
+    void shouldReportAMissingCheckpoint() throws IOException {
         Path empty = Files.createDirectory(run.resolve("empty"));
 
         assertThatThrownBy(() -> CheckpointLocation.find(empty))

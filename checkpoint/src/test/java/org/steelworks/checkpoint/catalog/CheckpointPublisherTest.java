@@ -26,7 +26,7 @@ import org.steelworks.checkpoint.testkit.SampleState;
 import org.steelworks.core.bucket.Bucket;
 
 class CheckpointPublisherTest {
-    private static final List<String> TWO = List.of("node-1/w0", "node-1/w1");
+    private static final List<String> TWO_MEMBERS = List.of("node-1/w0", "node-1/w1");
     private static final RecoveryRule.Wanted WANTED =
             new RecoveryRule.Wanted(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
 
@@ -42,9 +42,9 @@ class CheckpointPublisherTest {
     }
 
     @Test
-    void shouldGiveBackEveryBucketOnARealDisk() throws IOException {
+    void shouldRoundTripEveryBucketOnARealDisk() throws IOException {
         DirectoryStore disk = new DirectoryStore(folder.resolve("checkpoints"));
-        List<BucketGroup> groups = SampleState.write(disk, 20, SampleState.WIDE, TWO);
+        List<BucketGroup> groups = SampleState.write(disk, 20, SampleState.WIDE, TWO_MEMBERS);
         CheckpointFolder published = new CheckpointPublisher(disk, 3)
                 .publish(SampleState.facts(20, SampleState.WIDE), groups)
                 .checkpoint();
@@ -69,8 +69,8 @@ class CheckpointPublisherTest {
 
     /** Computed by a Python script with hashlib and struct from the formula of {@link SampleState#value}. */
     @Test
-    void shouldHashAsTheContractSays() throws IOException {
-        CheckpointFolder checkpoint = save(store, 20, 3, TWO).checkpoint();
+    void shouldMatchTheReferenceHashes() throws IOException {
+        CheckpointFolder checkpoint = save(store, 20, 3, TWO_MEMBERS).checkpoint();
 
         assertThat(CheckpointHash.ofState(checkpoint))
                 .isEqualTo("9097d337bb7a0b34fdffeb6a458c7c0726b38fff963696e29d08edac9b13a1e7");
@@ -83,16 +83,16 @@ class CheckpointPublisherTest {
         CrashingStore other = new CrashingStore(2);
         CheckpointFolder byThree =
                 save(other, 20, 3, List.of("a/w0", "b/w0", "c/w5")).checkpoint();
-        CheckpointFolder byTwo = save(store, 20, 3, TWO).checkpoint();
+        CheckpointFolder byTwo = save(store, 20, 3, TWO_MEMBERS).checkpoint();
 
         assertThat(CheckpointHash.ofState(byThree)).isEqualTo(CheckpointHash.ofState(byTwo));
-        assertThat(CheckpointHash.ofState(save(store, 30, 3, TWO).checkpoint()))
+        assertThat(CheckpointHash.ofState(save(store, 30, 3, TWO_MEMBERS).checkpoint()))
                 .isNotEqualTo(CheckpointHash.ofState(byTwo));
     }
 
     @Test
     void shouldReadParameterRangesAcrossBuckets() throws IOException {
-        List<BucketGroup> groups = SampleState.write(store, 20, SampleState.WIDE, TWO);
+        List<BucketGroup> groups = SampleState.write(store, 20, SampleState.WIDE, TWO_MEMBERS);
         CheckpointFolder checkpoint = new CheckpointPublisher(store, 1)
                 .publish(SampleState.facts(20, SampleState.WIDE), groups)
                 .checkpoint();
@@ -108,8 +108,8 @@ class CheckpointPublisherTest {
     }
 
     @Test
-    void shouldRefuseMissingDoubledAndForeignBuckets() throws IOException {
-        List<BucketGroup> groups = SampleState.write(store, 20, SampleState.TINY, TWO);
+    void shouldRejectMissingDuplicateAndUnknownBuckets() throws IOException {
+        List<BucketGroup> groups = SampleState.write(store, 20, SampleState.TINY, TWO_MEMBERS);
         CheckpointPublisher publisher = new CheckpointPublisher(store, 3);
         CheckpointFacts facts = SampleState.facts(20, SampleState.TINY);
 
@@ -130,7 +130,7 @@ class CheckpointPublisherTest {
     void shouldRemoveFilesOfMembersThatTookNoPart() throws IOException {
         SampleState.write(store, 20, SampleState.TINY, List.of("gone/w0"));
 
-        save(store, 20, 3, TWO);
+        save(store, 20, 3, TWO_MEMBERS);
 
         assertThat(store.list("step-00000020"))
                 .doesNotContain("buckets-gone-w0.safetensors")
@@ -140,19 +140,19 @@ class CheckpointPublisherTest {
     @Test
     void shouldKeepTheNewestAndDeleteOnlyWhatIsOlder() throws IOException {
         for (long step = 10; step <= 50; step += 10) {
-            save(store, step, 2, TWO);
+            save(store, step, 2, TWO_MEMBERS);
         }
 
         assertThat(store.list("")).containsExactly("step-00000040", "step-00000050");
     }
 
     @Test
-    void shouldNotLetDamagedNewerOnesPushTheLastValidOneOut() throws IOException {
-        save(store, 10, 1, TWO);
-        save(store, 40, 9, TWO);
+    void shouldNotEvictTheLastValidCheckpointForADamagedNewerOne() throws IOException {
+        save(store, 10, 1, TWO_MEMBERS);
+        save(store, 40, 9, TWO_MEMBERS);
         store.flipBit("step-00000040/buckets-node-1-w0.safetensors", 10_000);
 
-        save(store, 20, 1, TWO);
+        save(store, 20, 1, TWO_MEMBERS);
 
         assertThat(store.list("")).containsExactly("step-00000020", "step-00000040");
         assertThat(new CheckpointCatalog(store).recover(WANTED).checkpoint().name())
@@ -161,21 +161,21 @@ class CheckpointPublisherTest {
 
     @Test
     void shouldCountTheSameCheckpointAsPublishedAndReplaceADamagedOne() throws IOException {
-        save(store, 10, 3, TWO);
-        assertThat(save(store, 10, 3, TWO).notes()).anyMatch(note -> note.contains("already existed"));
+        save(store, 10, 3, TWO_MEMBERS);
+        assertThat(save(store, 10, 3, TWO_MEMBERS).notes()).anyMatch(note -> note.contains("already existed"));
 
         store.truncate("step-00000010/buckets-node-1-w1.safetensors", 100);
-        assertThat(save(store, 10, 3, TWO).notes()).anyMatch(note -> note.contains("damaged and is replaced"));
+        assertThat(save(store, 10, 3, TWO_MEMBERS).notes()).anyMatch(note -> note.contains("damaged and is replaced"));
         new CheckpointCatalog(store).open(10).verify();
     }
 
     @Test
     void shouldNotReplaceAValidCheckpointOfAnotherRun() throws IOException {
-        save(store, 10, 3, TWO);
-        List<BucketGroup> groups = SampleState.write(store, 10, SampleState.TINY, TWO);
-        CheckpointFacts mine = SampleState.facts(10, SampleState.TINY);
+        save(store, 10, 3, TWO_MEMBERS);
+        List<BucketGroup> groups = SampleState.write(store, 10, SampleState.TINY, TWO_MEMBERS);
+        CheckpointFacts facts = SampleState.facts(10, SampleState.TINY);
         CheckpointFacts other =
-                new CheckpointFacts("recipe-b", mine.fingerprint(), 10, 9, mine.dataLedger(), 80, mine.model(), null);
+                new CheckpointFacts("recipe-b", facts.fingerprint(), 10, 9, facts.dataLedger(), 80, facts.model(), null);
 
         assertThatThrownBy(() -> new CheckpointPublisher(store, 3).publish(other, groups))
                 .hasMessageContaining("another valid checkpoint")
@@ -183,9 +183,9 @@ class CheckpointPublisherTest {
     }
 
     @Test
-    void shouldRecoverTheNewestValidAndSayWhatWasPassedOver() throws IOException {
+    void shouldRecoverTheNewestValidCheckpointAndReportSkippedOnes() throws IOException {
         for (long step = 10; step <= 40; step += 10) {
-            save(store, step, 9, TWO);
+            save(store, step, 9, TWO_MEMBERS);
         }
         store.flipBit("step-00000040/buckets-node-1-w0.safetensors", 10_000);
         store.truncate("step-00000030/manifest.json", 500);
@@ -205,7 +205,7 @@ class CheckpointPublisherTest {
 
     @Test
     void shouldNotAcceptAManifestCopiedToAnotherStep() throws IOException {
-        save(store, 10, 9, TWO);
+        save(store, 10, 9, TWO_MEMBERS);
         store.rename("step-00000010", "step-00000090");
 
         assertThat(new CheckpointCatalog(store).list()).singleElement().satisfies(listing -> assertThat(listing.fault())

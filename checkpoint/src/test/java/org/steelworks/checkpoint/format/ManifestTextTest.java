@@ -47,7 +47,7 @@ class ManifestTextTest {
     }
 
     @Test
-    void shouldTakeTheDataLedgersOwnText() {
+    void shouldAcceptTheDataLedgersCanonicalJson() {
         CheckpointFacts f = manifest.facts();
         ShardEntry shard = new ShardEntry("0123456789abcdef".repeat(4), 1000);
         String ledger = DataLedger.empty()
@@ -61,7 +61,7 @@ class ManifestTextTest {
     }
 
     @Test
-    void shouldRefuseEveryFlippedBitAndEveryCut() {
+    void shouldRejectBitFlipsAndTruncation() {
         byte[] bytes = ManifestText.write(manifest);
         Random random = new Random(5);
         for (int i = 0; i < 2000; i++) {
@@ -76,7 +76,7 @@ class ManifestTextTest {
     }
 
     @Test
-    void shouldRefuseAChecksumThatBecameFewerCharacters() {
+    void shouldRejectAChecksumWithMultiByteCharacters() {
         byte[] bytes = ManifestText.write(manifest);
         byte[] others = "€".repeat(10).getBytes(StandardCharsets.UTF_8);
         System.arraycopy(others, 0, bytes, bytes.length - "\"}\n".length() - others.length, others.length);
@@ -87,8 +87,8 @@ class ManifestTextTest {
     }
 
     @Test
-    void shouldRefuseAnotherFormatByName() {
-        byte[] newer = resealed(new String(ManifestText.write(manifest), StandardCharsets.UTF_8)
+    void shouldRejectAnUnsupportedFormatVersion() {
+        byte[] newer = withValidChecksum(new String(ManifestText.write(manifest), StandardCharsets.UTF_8)
                 .replace("{\"format\":1,", "{\"format\":2,"));
 
         assertThatThrownBy(() -> ManifestText.parse(newer, "m")).hasMessageContaining("format 2");
@@ -96,7 +96,7 @@ class ManifestTextTest {
 
     @Test
     void shouldNameAMissingKey() {
-        byte[] without = resealed(new String(ManifestText.write(manifest), StandardCharsets.UTF_8)
+        byte[] without = withValidChecksum(new String(ManifestText.write(manifest), StandardCharsets.UTF_8)
                 .replace("\"applied_steps\"", "\"applied\""));
 
         assertThatThrownBy(() -> ManifestText.parse(without, "m")).hasMessageContaining("applied_steps");
@@ -118,7 +118,7 @@ class ManifestTextTest {
     }
 
     @Test
-    void shouldRefuseFactsThatCannotBe() {
+    void shouldRejectInvalidMetadata() {
         CheckpointFacts f = manifest.facts();
         assertThatThrownBy(() -> new CheckpointFacts(
                         f.recipeDigest(), f.fingerprint(), 5, 6, f.dataLedger(), 0, f.model(), null))
@@ -129,10 +129,10 @@ class ManifestTextTest {
     }
 
     /** Recomputes the checksum of an edited manifest. */
-    private static byte[] resealed(String text) {
-        String open = text.substring(0, text.lastIndexOf(",\n\"checksum\""));
-        String checksum = Digest128.of(ByteBuffer.wrap(open.getBytes(StandardCharsets.UTF_8)))
+    private static byte[] withValidChecksum(String text) {
+        String body = text.substring(0, text.lastIndexOf(",\n\"checksum\""));
+        String checksum = Digest128.of(ByteBuffer.wrap(body.getBytes(StandardCharsets.UTF_8)))
                 .hex();
-        return (open + ",\n\"checksum\":\"" + checksum + "\"}\n").getBytes(StandardCharsets.UTF_8);
+        return (body + ",\n\"checksum\":\"" + checksum + "\"}\n").getBytes(StandardCharsets.UTF_8);
     }
 }

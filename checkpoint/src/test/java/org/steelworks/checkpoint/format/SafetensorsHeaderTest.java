@@ -85,13 +85,13 @@ class SafetensorsHeaderTest {
                 "{\"a\":{\"dtype\":\"F32\",\"shape\":[2],\"data_offsets\":[0,8]},\"a\":{}}|Duplicate",
                 "{\"a\":|JSON"
             })
-    void shouldRefuseHeadersThatCannotBe(String json, String named) {
+    void shouldRejectMalformedHeaders(String json, String expectedMessage) {
         byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
 
         assertThatThrownBy(() -> SafetensorsHeader.parse(bytes, 8 + bytes.length + 8, "bad.safetensors"))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("bad.safetensors")
-                .hasMessageContaining(named);
+                .hasMessageContaining(expectedMessage);
     }
 
     @Test

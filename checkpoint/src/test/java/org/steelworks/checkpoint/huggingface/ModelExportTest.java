@@ -123,19 +123,19 @@ class ModelExportTest {
     }
 
     @Test
-    void shouldSayWhetherTheModelDrawsItsWords() throws IOException {
+    void shouldExportTheSamplingSetting() throws IOException {
         CheckpointFolder checkpoint = checkpoint(new CrashingStore(1), null);
         export(DType.F32, 1 << 20, null).export(checkpoint, folder.resolve("draws"));
         new ModelExport(new ModelExport.Settings(DType.F32, 1 << 20, null, CARD, false))
                 .export(checkpoint, folder.resolve("likeliest"));
 
-        JsonNode draws = json(folder.resolve("draws/generation_config.json"));
-        assertThat(draws.path("do_sample").asBoolean()).isTrue();
-        assertThat(draws.path("top_p").asDouble()).isEqualTo(0.8);
-        JsonNode likeliest = json(folder.resolve("likeliest/generation_config.json"));
-        assertThat(likeliest.get("do_sample").asBoolean()).isFalse();
+        JsonNode sampling = json(folder.resolve("draws/generation_config.json"));
+        assertThat(sampling.path("do_sample").asBoolean()).isTrue();
+        assertThat(sampling.path("top_p").asDouble()).isEqualTo(0.8);
+        JsonNode greedy = json(folder.resolve("likeliest/generation_config.json"));
+        assertThat(greedy.get("do_sample").asBoolean()).isFalse();
         // transformers warns of settings that have no effect
-        assertThat(likeliest.has("top_p")).isFalse();
+        assertThat(greedy.has("top_p")).isFalse();
     }
 
     @Test
@@ -174,7 +174,7 @@ class ModelExportTest {
     }
 
     @Test
-    void shouldGiveTheTokenizerWithItsTemplateBothWays() throws IOException {
+    void shouldExportTheChatTemplateInBothFiles() throws IOException {
         Path tokenizer = tokenizer();
         CheckpointFolder checkpoint = checkpoint(new CrashingStore(1), null);
 
@@ -226,20 +226,20 @@ class ModelExportTest {
 
     /** Simulates a faulty disk with a source that changes between writing and reading back. */
     @Test
-    void shouldNotPublishWhatReadsBackOtherwise() throws IOException {
+    void shouldNotPublishIfReadBackDiffers() throws IOException {
         try (ModelImport source = ModelImport.open(TinyModels.folder("f32"))) {
             long[] reads = new long[1];
-            WeightSource shifting = (parameter, first, out) -> {
+            WeightSource unstableSource = (parameter, first, out) -> {
                 int start = out.position();
                 source.read(parameter, first, out);
-                boolean again = ++reads[0] > source.table().parameters().size();
-                if (again && parameter.name().equals("model.norm.weight")) {
+                boolean readingBack = ++reads[0] > source.table().parameters().size();
+                if (readingBack && parameter.name().equals("model.norm.weight")) {
                     out.put(start, (byte) (out.get(start) ^ 1));
                 }
             };
 
             assertThatThrownBy(() ->
-                            export(DType.F32, 1 << 20, null).export(source.spec(), shifting, folder.resolve("out")))
+                            export(DType.F32, 1 << 20, null).export(source.spec(), unstableSource, folder.resolve("out")))
                     .hasMessageContaining("model.norm.weight differs from what was written");
         }
         assertThat(folder.resolve("out")).doesNotExist();

@@ -124,7 +124,7 @@ class ModelImportTest {
     }
 
     @Test
-    void shouldNameWhatIsMissingUnknownOrWronglyShaped() throws IOException {
+    void shouldReportMissingUnknownAndMisshapenTensors() throws IOException {
         Path model = copy("f32");
         config(model, "\"num_hidden_layers\": 2", "\"num_hidden_layers\": 3");
         assertThatThrownBy(() -> ModelImport.open(model))
@@ -141,7 +141,7 @@ class ModelImportTest {
     @Test
     void shouldReadIntoTheRecipesModelOfTheSameShapes() throws IOException {
         Path model = copy("f32");
-        ModelSpec own = ModelImport.readSpec(model);
+        ModelSpec plainSpec = ModelImport.readSpec(model);
         config(
                 model,
                 "\"intermediate_size\": 12,",
@@ -150,7 +150,7 @@ class ModelImportTest {
         ModelSpec published = ModelImport.readSpec(model);
 
         assertThat(published.feedForward().innerSize())
-                .isEqualTo(own.feedForward().innerSize());
+                .isEqualTo(plainSpec.feedForward().innerSize());
         ModelImport.open(TinyModels.folder("f32"), published).close();
     }
 
@@ -192,7 +192,7 @@ class ModelImportTest {
     }
 
     @Test
-    void shouldRefuseWeightsThatAreNoFloats() throws IOException {
+    void shouldRejectIntegerWeights() throws IOException {
         Path model = copy("f32");
         try (ModelImport good = ModelImport.open(model)) {
             List<SafetensorsHeader.Declared> integers = good.table().parameters().stream()
@@ -211,7 +211,7 @@ class ModelImportTest {
     }
 
     @Test
-    void shouldNotAllocateForALyingHeader() throws IOException {
+    void shouldNotAllocateForAHeaderWithFalseSizes() throws IOException {
         Path model = copy("f32");
         String json =
                 "{\"lm_head.weight\":{\"dtype\":\"F32\",\"shape\":[1000000000000],\"data_offsets\":[0,4000000000000]}}";

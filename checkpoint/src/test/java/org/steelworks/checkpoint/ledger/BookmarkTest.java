@@ -77,7 +77,7 @@ class BookmarkTest {
     }
 
     @Test
-    void shouldSpareAResumeTheOldLinesButNotAVerification() throws IOException {
+    void shouldSkipOldLinesOnResumeButNotOnVerification() throws IOException {
         damageStart(file);
         Files.writeString(file, "{\"step\":", StandardOpenOption.APPEND);
 
@@ -87,7 +87,7 @@ class BookmarkTest {
     }
 
     @Test
-    void shouldBeMadeAgainIfMissingOrDamaged() throws IOException {
+    void shouldBeRebuiltIfMissingOrDamaged() throws IOException {
         Path mark = folder.resolve("bookmarks/ledger.jsonl.mark");
         String text = Files.readString(mark, StandardCharsets.ISO_8859_1);
         long last = STEPS;
@@ -102,7 +102,7 @@ class BookmarkTest {
     }
 
     @Test
-    void shouldNotCountForAShorterOrAnotherFile() throws IOException {
+    void shouldBeIgnoredForATruncatedOrDifferentFile() throws IOException {
         List<String> lines = Files.readAllLines(file);
         Files.write(file, lines.subList(0, lines.size() - 100));
         assertContinuesAfter(STEPS - 100);
@@ -117,7 +117,7 @@ class BookmarkTest {
             for (int step = 1; step <= 600; step++) {
                 metrics.appendStep(JsonNodeFactory.instance.objectNode().put("step", step), 1000);
             }
-            metrics.begin(2, 100);
+            metrics.beginChapter(2, 100);
             metrics.sync();
         }
         damageStart(folder.resolve("metrics.jsonl"));

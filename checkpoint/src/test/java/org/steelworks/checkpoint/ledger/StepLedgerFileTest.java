@@ -48,7 +48,7 @@ class StepLedgerFileTest {
     }
 
     @Test
-    void shouldWritePureFieldsInAFixedOrder() throws IOException {
+    void shouldWriteDeterministicFieldsInAFixedOrder() throws IOException {
         CrashingStore store = new CrashingStore(1);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
             fill(ledger, 1, 3);
@@ -124,7 +124,7 @@ class StepLedgerFileTest {
             store.truncate(FILE, whole.length - cut);
             try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
                 assertThat(ledger.lastStep()).isEqualTo(4);
-                assertThat(ledger.cut()).contains("torn last line").contains("after line 4");
+                assertThat(ledger.truncationNote()).contains("torn last line").contains("after line 4");
                 fill(ledger, 5, 5);
             }
             assertThat(store.bytes(FILE)).isEqualTo(whole);
@@ -132,7 +132,7 @@ class StepLedgerFileTest {
     }
 
     @Test
-    void shouldCutZerosThatAPowerCutLeft() throws IOException {
+    void shouldTruncateZerosLeftByAPowerCut() throws IOException {
         CrashingStore store = new CrashingStore(1);
         put(store, RecordLine.write(step(1)) + "\n\0\0\0\0\0");
 
@@ -157,7 +157,7 @@ class StepLedgerFileTest {
     }
 
     /** A step whose gradient differs from {@link #step}. */
-    private static StepRecord other(long step) {
+    private static StepRecord divergentStep(long step) {
         StepRecord first = step(step);
         return new StepRecord(
                 step,
@@ -169,24 +169,24 @@ class StepLedgerFileTest {
                 null);
     }
 
-    private static Chapter second(long opening) {
+    private static Chapter secondChapter(long opening) {
         return Chapter.first(new Fingerprint(Map.of("threads", "1")))
                 .next(opening, new Fingerprint(Map.of("threads", "2")));
     }
 
     @Test
-    void shouldGoOnBehindTheOpeningStepOfAChapterAndKeepWhatItSupersedes() throws IOException {
+    void shouldContinueAfterAChaptersStartAndKeepSupersededLines() throws IOException {
         DirectoryStore store = new DirectoryStore(folder);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
             fill(ledger, 1, 2500);
-            ledger.begin(second(1500));
+            ledger.begin(secondChapter(1500));
             assertThat(ledger.lastStep()).isEqualTo(1500);
             assertThat(ledger.durableThrough()).isEqualTo(1500);
             for (long s = 1501; s <= 3000; s++) {
-                assertThat(ledger.record(other(s))).isEqualTo(new StepLedgerFile.Appended(s));
+                assertThat(ledger.record(divergentStep(s))).isEqualTo(new StepLedgerFile.Appended(s));
             }
             assertThat(ledger.record(step(1500))).isInstanceOf(StepLedgerFile.Repeated.class);
-            assertThat(ledger.record(other(2000))).isInstanceOf(StepLedgerFile.Repeated.class);
+            assertThat(ledger.record(divergentStep(2000))).isInstanceOf(StepLedgerFile.Repeated.class);
             assertThat(ledger.record(step(2000))).isInstanceOf(StepLedgerFile.Differs.class);
         }
         assertThat(Files.readAllLines(folder.resolve(FILE)))
@@ -197,9 +197,9 @@ class StepLedgerFileTest {
         try (StepLedgerReader reader = StepLedgerReader.open(store, "")) {
             assertThat(reader.lastStep()).isEqualTo(3000);
             for (long s : new long[] {1, 1500, 1501, 1502, 2500, 2525, 3000, 1024, 1500, 2600}) {
-                assertThat(reader.read(s)).isEqualTo(s <= 1500 ? step(s) : other(s));
+                assertThat(reader.read(s)).isEqualTo(s <= 1500 ? step(s) : divergentStep(s));
             }
-            assertThat(reader.chapters()).containsExactly(Chapter.first(null), second(1500));
+            assertThat(reader.chapters()).containsExactly(Chapter.first(null), secondChapter(1500));
         }
         assertThat(StepLedgerReader.lastStep(store, "")).isEqualTo(3000);
     }
@@ -207,12 +207,12 @@ class StepLedgerFileTest {
     @Test
     void shouldSupersedeAWholeChapterByOneThatBeginsEarlier() throws IOException {
         CrashingStore store = new CrashingStore(1);
-        Chapter third = second(4).next(2, new Fingerprint(Map.of("threads", "3")));
+        Chapter third = secondChapter(4).next(2, new Fingerprint(Map.of("threads", "3")));
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
             fill(ledger, 1, 5);
-            assertThatThrownBy(() -> ledger.begin(second(6))).hasMessageContaining("at step 5");
-            ledger.begin(second(4));
-            ledger.record(other(5));
+            assertThatThrownBy(() -> ledger.begin(secondChapter(6))).hasMessageContaining("at step 5");
+            ledger.begin(secondChapter(4));
+            ledger.record(divergentStep(5));
             ledger.begin(third);
             assertThat(StepLedgerReader.lastStep(store, "")).isEqualTo(2);
             fill(ledger, 3, 3);
@@ -238,8 +238,8 @@ class StepLedgerFileTest {
             }
             store.cutPowerAt(k);
             try (StepLedgerFile ledger = StepLedgerFile.open(store, "run")) {
-                ledger.begin(second(3));
-                ledger.record(other(4));
+                ledger.begin(secondChapter(3));
+                ledger.record(divergentStep(4));
                 finished = true;
             } catch (PowerCut cut) {
                 assertThat(store.isDead()).isTrue();
@@ -250,8 +250,8 @@ class StepLedgerFileTest {
                 assertThat(ledger.lastStep()).isBetween(begun ? 3L : 6L, begun ? 4L : 6L);
                 assertThat(begun || !finished).isTrue();
                 if (begun) {
-                    ledger.record(other(4));
-                    assertThat(ledger.read(4)).isEqualTo(other(4));
+                    ledger.record(divergentStep(4));
+                    assertThat(ledger.read(4)).isEqualTo(divergentStep(4));
                 } else {
                     fill(ledger, 7, 7);
                 }
@@ -291,7 +291,7 @@ class StepLedgerFileTest {
     }
 
     @Test
-    void shouldGoOnAfterAFullDisk() throws IOException {
+    void shouldRecoverFromAFullDisk() throws IOException {
         CrashingStore store = new CrashingStore(1);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
             fill(ledger, 1, 2);
@@ -303,7 +303,7 @@ class StepLedgerFileTest {
         }
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
             assertThat(ledger.lastStep()).isEqualTo(4);
-            assertThat(ledger.cut()).isNull();
+            assertThat(ledger.truncationNote()).isNull();
         }
     }
 }

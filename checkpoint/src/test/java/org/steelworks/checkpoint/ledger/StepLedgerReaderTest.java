@@ -45,7 +45,7 @@ class StepLedgerReaderTest {
     }
 
     @Test
-    void shouldNotMakeALedgerThatIsNotThere() {
+    void shouldNotCreateAMissingLedger() {
         assertThatThrownBy(() -> StepLedgerReader.open(new DirectoryStore(folder), ""))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessageContaining("ledger.jsonl: there is no such file");

@@ -43,15 +43,15 @@ class PolicyTest {
 
     @Test
     void shouldNeverDeleteTheLastValidOne() {
-        List<RetentionRule.Published> one = List.of(valid(10), broken(20), broken(30), broken(40));
+        List<RetentionRule.Published> checkpoints = List.of(valid(10), broken(20), broken(30), broken(40));
 
-        assertThat(RetentionRule.decide(one, 1).delete()).isEmpty();
+        assertThat(RetentionRule.decide(checkpoints, 1).delete()).isEmpty();
         assertThat(RetentionRule.decide(List.of(broken(5), valid(10), broken(20)), 1)
                         .delete())
                 .containsExactly(5L);
         assertThat(RetentionRule.decide(List.of(broken(5), broken(6)), 1).delete())
                 .isEmpty();
-        assertThatThrownBy(() -> RetentionRule.decide(one, 0)).hasMessageContaining("checkpoint.keep");
+        assertThatThrownBy(() -> RetentionRule.decide(checkpoints, 0)).hasMessageContaining("checkpoint.keep");
     }
 
     @Test

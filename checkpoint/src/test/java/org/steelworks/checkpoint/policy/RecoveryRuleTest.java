@@ -12,32 +12,32 @@ import org.steelworks.core.testkit.Faults;
 
 @Faults(52)
 class RecoveryRuleTest {
-    private static final Fingerprint HERE = new Fingerprint(Map.of("isa", "avx512", "threads", "1"));
-    private static final RecoveryRule.Wanted WANTED = new RecoveryRule.Wanted("r", HERE, 0, false);
-    private static final RecoveryRule.Wanted FORCED = new RecoveryRule.Wanted("r", HERE, 0, true);
+    private static final Fingerprint CURRENT_FINGERPRINT = new Fingerprint(Map.of("isa", "avx512", "threads", "1"));
+    private static final RecoveryRule.Wanted REQUIREMENTS = new RecoveryRule.Wanted("r", CURRENT_FINGERPRINT, 0, false);
+    private static final RecoveryRule.Wanted FORCED = new RecoveryRule.Wanted("r", CURRENT_FINGERPRINT, 0, true);
 
     @Test
-    void shouldAskForTheNewestFirstAndTakeItOnceItHolds() {
-        Candidate old = Candidate.readable(10, "r", HERE);
-        Candidate newest = Candidate.readable(20, "r", HERE);
+    void shouldVerifyTheNewestCheckpointBeforeChoosingIt() {
+        Candidate old = Candidate.readable(10, "r", CURRENT_FINGERPRINT);
+        Candidate newest = Candidate.readable(20, "r", CURRENT_FINGERPRINT);
 
-        assertThat(RecoveryRule.decide(List.of(old, newest), WANTED))
+        assertThat(RecoveryRule.decide(List.of(old, newest), REQUIREMENTS))
                 .isInstanceOfSatisfying(
                         RecoveryRule.Verify.class, v -> assertThat(v.step()).isEqualTo(20));
-        assertThat(RecoveryRule.decide(List.of(old, newest.checked(null)), WANTED))
+        assertThat(RecoveryRule.decide(List.of(old, newest.checked(null)), REQUIREMENTS))
                 .isEqualTo(new RecoveryRule.Take(20, true, ReasonCode.CHECKPOINT_CHOSEN.of(20)));
     }
 
     @Test
-    void shouldSayWhyEachNewerOneWasPassedOver() {
+    void shouldExplainEachSkippedCheckpoint() {
         List<Candidate> candidates = List.of(
-                Candidate.readable(10, "r", HERE).checked(null),
+                Candidate.readable(10, "r", CURRENT_FINGERPRINT).checked(null),
                 Candidate.readable(20, "r", new Fingerprint(Map.of("isa", "avx2", "threads", "1"))),
-                Candidate.readable(30, "other", HERE),
-                Candidate.readable(40, "r", HERE).checked("tensor w.3 has checksum x"),
+                Candidate.readable(30, "other", CURRENT_FINGERPRINT),
+                Candidate.readable(40, "r", CURRENT_FINGERPRINT).checked("tensor w.3 has checksum x"),
                 Candidate.incomplete(50, "manifest.json is missing"));
 
-        RecoveryRule.Decision decision = RecoveryRule.decide(candidates, WANTED);
+        RecoveryRule.Decision decision = RecoveryRule.decide(candidates, REQUIREMENTS);
 
         assertThat(decision).isInstanceOf(RecoveryRule.Take.class);
         assertThat(decision.reason().english())
@@ -51,36 +51,36 @@ class RecoveryRuleTest {
     @Test
     void shouldNameAFingerprintItemThatOneSideLacks() {
         RecoveryRule.Decision decision = RecoveryRule.decide(
-                List.of(Candidate.readable(5, "r", new Fingerprint(Map.of("isa", "avx512")))), WANTED);
+                List.of(Candidate.readable(5, "r", new Fingerprint(Map.of("isa", "avx512")))), REQUIREMENTS);
 
         assertThat(decision).isInstanceOf(RecoveryRule.StartFresh.class);
         assertThat(decision.reason().english()).contains("item 'threads' is 'null', the run has '1'");
     }
 
     @Test
-    void shouldTakeAnyFingerprintWhereNoneIsWanted() {
+    void shouldAcceptAnyFingerprintIfNoneIsRequired() {
         Candidate elsewhere = Candidate.readable(5, "r", new Fingerprint(Map.of("isa", "neon")))
                 .checked(null);
-        Candidate foreign = Candidate.readable(6, "other", HERE).checked(null);
+        Candidate otherRecipe = Candidate.readable(6, "other", CURRENT_FINGERPRINT).checked(null);
 
-        assertThat(RecoveryRule.decide(List.of(elsewhere, foreign), new RecoveryRule.Wanted("r", null, 0, false)))
+        assertThat(RecoveryRule.decide(List.of(elsewhere, otherRecipe), new RecoveryRule.Wanted("r", null, 0, false)))
                 .isInstanceOfSatisfying(
                         RecoveryRule.Take.class, take -> assertThat(take.step()).isEqualTo(5));
     }
 
     @Test
-    void shouldTakeTheOpeningCheckpointOfAChapterForItsOwnAndNoEarlierOne() {
+    void shouldAcceptAChaptersStartingCheckpointButNoEarlierOne() {
         Fingerprint before = new Fingerprint(Map.of("isa", "avx2", "threads", "1"));
-        RecoveryRule.Wanted third = new RecoveryRule.Wanted("r", HERE, 20, false);
-        Candidate ofTheFirstChapter = Candidate.readable(10, "r", HERE).checked(null);
+        RecoveryRule.Wanted third = new RecoveryRule.Wanted("r", CURRENT_FINGERPRINT, 20, false);
+        Candidate ofTheFirstChapter = Candidate.readable(10, "r", CURRENT_FINGERPRINT).checked(null);
         Candidate opening = Candidate.readable(20, "r", before).checked(null);
         Candidate superseded = Candidate.readable(25, "r", before).checked(null);
-        Candidate own = Candidate.readable(30, "r", HERE).checked(null);
+        Candidate inCurrentChapter = Candidate.readable(30, "r", CURRENT_FINGERPRINT).checked(null);
 
-        assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, own), third))
+        assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter), third))
                 .isInstanceOfSatisfying(
                         RecoveryRule.Take.class, take -> assertThat(take.step()).isEqualTo(30));
-        assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, own.checked("bad")), third))
+        assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter.checked("bad")), third))
                 .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
                     assertThat(take.step()).isEqualTo(20);
                     assertThat(take.exact()).isTrue();
@@ -94,10 +94,10 @@ class RecoveryRuleTest {
     }
 
     @Test
-    void shouldFlagAForcedForeignCheckpointAsInexact() {
-        Candidate foreign = Candidate.readable(5, "other", HERE).checked(null);
+    void shouldFlagAForcedCheckpointOfAnotherRecipeAsInexact() {
+        Candidate otherRecipe = Candidate.readable(5, "other", CURRENT_FINGERPRINT).checked(null);
 
-        assertThat(RecoveryRule.decide(List.of(foreign), FORCED))
+        assertThat(RecoveryRule.decide(List.of(otherRecipe), FORCED))
                 .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
                     assertThat(take.exact()).isFalse();
                     assertThat(take.reason().english())
@@ -108,8 +108,8 @@ class RecoveryRuleTest {
 
     @Test
     void shouldNeverTakeADamagedOneEvenWhenForced() {
-        assertThat(RecoveryRule.decide(List.of(Candidate.readable(5, "r", HERE).checked("bad")), FORCED))
+        assertThat(RecoveryRule.decide(List.of(Candidate.readable(5, "r", CURRENT_FINGERPRINT).checked("bad")), FORCED))
                 .isInstanceOf(RecoveryRule.StartFresh.class);
-        assertThat(RecoveryRule.decide(List.of(), WANTED).reason().english()).contains("there is no checkpoint");
+        assertThat(RecoveryRule.decide(List.of(), REQUIREMENTS).reason().english()).contains("there is no checkpoint");
     }
 }

@@ -73,7 +73,7 @@ class DirectoryStoreTest {
     }
 
     @Test
-    void shouldCutBeforeAppending() throws IOException {
+    void shouldTruncateBeforeAppending() throws IOException {
         store.makeFolder("");
         write("f", "whole\ntorn");
         try (Store.Output out = store.append("f", 6)) {
@@ -86,7 +86,7 @@ class DirectoryStoreTest {
     }
 
     @Test
-    void shouldSayWhereAFileEndsTooEarly() throws IOException {
+    void shouldReportTheOffsetOfAnUnexpectedEof() throws IOException {
         store.makeFolder("");
         write("f", "abc");
 
@@ -98,7 +98,7 @@ class DirectoryStoreTest {
     }
 
     @Test
-    void shouldNameAFileThatTheDiskDoesNotGive() throws IOException {
+    void shouldNameTheFileInAReadError() throws IOException {
         store.makeFolder("not-a-file");
 
         try (Store.Input in = store.open("not-a-file")) {

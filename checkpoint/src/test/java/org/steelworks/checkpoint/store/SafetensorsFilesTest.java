@@ -49,7 +49,7 @@ class SafetensorsFilesTest {
     }
 
     @Test
-    void shouldRefuseACutFile() throws IOException {
+    void shouldRejectATruncatedFile() throws IOException {
         CrashingStore store = new CrashingStore(1);
         try (SafetensorsWriter writer = SafetensorsWriter.create(store, "f", HEADER)) {
             writer.write(ByteBuffer.allocate(8));

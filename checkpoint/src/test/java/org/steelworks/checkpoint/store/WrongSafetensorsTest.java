@@ -20,11 +20,11 @@ import org.steelworks.core.testkit.WrongInputs;
 /** Fuzzes the safetensors reader. Each file must either be rejected or have only readable tensors. */
 @ExtendWith(SeedExtension.class)
 class WrongSafetensorsTest implements Fuzzed {
-    private static final long MOST_MEMORY = 16L << 20;
+    private static final long MAX_MEMORY = 16L << 20;
 
     @Test
     void shouldReadOrRefuseAnyFile(@TempDir Path folder, Random random) throws Exception {
-        readers(folder).get(0).give(5_000, random);
+        readers(folder).get(0).run(5_000, random);
     }
 
     @Override
@@ -39,7 +39,7 @@ class WrongSafetensorsTest implements Fuzzed {
             writer.finish();
         }
         byte[] sample = Files.readAllBytes(folder.resolve("sample"));
-        return List.of(new WrongInputs(List.of(sample), FormatException.class, MOST_MEMORY, input -> {
+        return List.of(new WrongInputs(List.of(sample), FormatException.class, MAX_MEMORY, input -> {
             Files.write(folder.resolve("wrong"), input);
             readAll(store);
         }));

@@ -30,11 +30,11 @@ public final class CrashingStore implements Store {
 
     private static final class Folder implements Node {
         private final TreeMap<String, Node> entries = new TreeMap<>();
-        private final List<TreeMap<String, Node>> unforced = new ArrayList<>();
+        private final List<TreeMap<String, Node>> unsynced = new ArrayList<>();
         private TreeMap<String, Node> durable = new TreeMap<>();
 
         void changed() {
-            unforced.add(new TreeMap<>(entries));
+            unsynced.add(new TreeMap<>(entries));
         }
     }
 
@@ -44,7 +44,7 @@ public final class CrashingStore implements Store {
     private long cutAt = Long.MAX_VALUE;
     private long limitBytes = Long.MAX_VALUE;
     private boolean dead;
-    private boolean lies;
+    private boolean ignoresSync;
 
     /** An empty store; {@code seed} decides what survives a power cut. */
     public CrashingStore(long seed) {
@@ -58,7 +58,7 @@ public final class CrashingStore implements Store {
 
     /** Makes later syncs succeed without effect, as with a volatile write cache. */
     public synchronized void lieAboutSync() {
-        lies = true;
+        ignoresSync = true;
     }
 
     /** Returns the number of mutating operations so far. */
@@ -105,17 +105,17 @@ public final class CrashingStore implements Store {
     public synchronized CrashingStore reopen() {
         CrashingStore after = new CrashingStore(random.nextLong());
         Map<FileNode, FileNode> files = new IdentityHashMap<>();
-        survive(root, after.root, files);
+        copySurvivingState(root, after.root, files);
         return after;
     }
 
-    private void survive(Folder before, Folder after, Map<FileNode, FileNode> files) {
-        int choice = random.nextInt(before.unforced.size() + 1);
-        TreeMap<String, Node> entries = choice == 0 ? before.durable : before.unforced.get(choice - 1);
+    private void copySurvivingState(Folder before, Folder after, Map<FileNode, FileNode> files) {
+        int choice = random.nextInt(before.unsynced.size() + 1);
+        TreeMap<String, Node> entries = choice == 0 ? before.durable : before.unsynced.get(choice - 1);
         for (Map.Entry<String, Node> entry : entries.entrySet()) {
             if (entry.getValue() instanceof Folder folder) {
                 Folder survivor = new Folder();
-                survive(folder, survivor, files);
+                copySurvivingState(folder, survivor, files);
                 after.entries.put(entry.getKey(), survivor);
             } else if (entry.getValue() instanceof FileNode file) {
                 after.entries.put(entry.getKey(), files.computeIfAbsent(file, this::survivor));
@@ -151,7 +151,7 @@ public final class CrashingStore implements Store {
         return dead;
     }
 
-    private void operate() throws IOException {
+    private void beginMutation() throws IOException {
         if (cutNow()) {
             throw new PowerCut(operations);
         }
@@ -159,7 +159,7 @@ public final class CrashingStore implements Store {
 
     @Override
     public synchronized Output create(String path) throws IOException {
-        operate();
+        beginMutation();
         Folder folder = folder(parent(path));
         FileNode file = new FileNode();
         folder.entries.put(name(path), file);
@@ -169,7 +169,7 @@ public final class CrashingStore implements Store {
 
     @Override
     public synchronized Output append(String path, long size) throws IOException {
-        operate();
+        beginMutation();
         Folder folder = folder(parent(path));
         if (!(folder.entries.get(name(path)) instanceof FileNode file)) {
             if (size > 0) {
@@ -189,13 +189,13 @@ public final class CrashingStore implements Store {
 
     @Override
     public synchronized boolean exists(String path) throws IOException {
-        alive();
+        requirePower();
         return path.isEmpty() || find(path) != null;
     }
 
     @Override
     public synchronized List<String> list(String folder) throws IOException {
-        alive();
+        requirePower();
         Node node = folder.isEmpty() ? root : find(folder);
         return node instanceof Folder found ? List.copyOf(found.entries.keySet()) : List.of();
     }
@@ -203,11 +203,11 @@ public final class CrashingStore implements Store {
     @Override
     public synchronized void makeFolder(String folder) throws IOException {
         if (folder.isEmpty() || find(folder) instanceof Folder) {
-            alive();
+            requirePower();
             return;
         }
         makeFolder(parent(folder));
-        operate();
+        beginMutation();
         Folder parent = folder(parent(folder));
         parent.entries.put(name(folder), new Folder());
         parent.changed();
@@ -216,7 +216,7 @@ public final class CrashingStore implements Store {
 
     @Override
     public synchronized void rename(String from, String to) throws IOException {
-        operate();
+        beginMutation();
         if (!parent(from).equals(parent(to))) {
             throw new IllegalArgumentException("rename across folders from " + from + " to " + to);
         }
@@ -235,7 +235,7 @@ public final class CrashingStore implements Store {
 
     @Override
     public synchronized void delete(String path) throws IOException {
-        alive();
+        requirePower();
         Node node = find(path);
         if (node == null) {
             return;
@@ -245,7 +245,7 @@ public final class CrashingStore implements Store {
                 delete(path + "/" + name);
             }
         }
-        operate();
+        beginMutation();
         Folder parent = folder(parent(path));
         parent.entries.remove(name(path));
         parent.changed();
@@ -253,11 +253,11 @@ public final class CrashingStore implements Store {
 
     @Override
     public synchronized void syncFolder(String path) throws IOException {
-        operate();
+        beginMutation();
         Folder folder = folder(path);
-        if (!lies) {
+        if (!ignoresSync) {
             folder.durable = new TreeMap<>(folder.entries);
-            folder.unforced.clear();
+            folder.unsynced.clear();
         }
     }
 
@@ -266,7 +266,7 @@ public final class CrashingStore implements Store {
         return "memory:" + path;
     }
 
-    private void alive() throws IOException {
+    private void requirePower() throws IOException {
         if (dead) {
             throw new PowerCut(cutAt);
         }
@@ -289,7 +289,7 @@ public final class CrashingStore implements Store {
     }
 
     private FileNode file(String path) throws IOException {
-        alive();
+        requirePower();
         if (find(path) instanceof FileNode file) {
             return file;
         }
@@ -331,8 +331,8 @@ public final class CrashingStore implements Store {
 
         private void put(ByteBuffer bytes) throws IOException {
             boolean cut = cutNow();
-            int room = (int) Math.max(0, Math.min(bytes.remaining(), limitBytes - usedBytes()));
-            int count = cut ? random.nextInt(bytes.remaining() + 1) : room;
+            int writableBytes = (int) Math.max(0, Math.min(bytes.remaining(), limitBytes - usedBytes()));
+            int count = cut ? random.nextInt(bytes.remaining() + 1) : writableBytes;
             int old = file.content.length;
             byte[] longer = Arrays.copyOf(file.content, old + count);
             bytes.get(longer, old, count);
@@ -353,8 +353,8 @@ public final class CrashingStore implements Store {
         @Override
         public void sync() throws IOException {
             synchronized (CrashingStore.this) {
-                operate();
-                if (!lies) {
+                beginMutation();
+                if (!ignoresSync) {
                     file.durable = file.content.clone();
                 }
             }
@@ -383,7 +383,7 @@ public final class CrashingStore implements Store {
         @Override
         public void read(long position, ByteBuffer out) throws IOException {
             synchronized (CrashingStore.this) {
-                alive();
+                requirePower();
                 if (position + out.remaining() > file.content.length) {
                     throw new EOFException(path + " ends before byte " + (position + out.remaining()));
                 }

@@ -83,9 +83,9 @@ public final class SampleState {
         List<BucketGroup> groups = new ArrayList<>();
         BucketGroupWriter writer = new BucketGroupWriter(store);
         for (int m = 0; m < members.size(); m++) {
-            int mine = m;
+            int memberIndex = m;
             List<Bucket> buckets = BucketPlan.of(ParameterTable.of(spec)).buckets().stream()
-                    .filter(bucket -> bucket.ordinal() % members.size() == mine)
+                    .filter(bucket -> bucket.ordinal() % members.size() == memberIndex)
                     .toList();
             groups.add(writer.write(step, members.get(m), buckets, source(step)));
         }

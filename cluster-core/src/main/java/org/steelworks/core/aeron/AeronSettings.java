@@ -56,13 +56,13 @@ public record AeronSettings(
         boolean tcp,
         int tcpThreads,
         String bind) {
-    private static final int SMALLEST_TERM = 64 << 10;
-    private static final int LARGEST_MTU = 65_504;
-    private static final int SMALLEST_MTU = 256;
-    private static final int MOST_TCP_THREADS = 64;
+    private static final int MIN_TERM_BYTES = 64 << 10;
+    private static final int MAX_MTU = 65_504;
+    private static final int MIN_MTU = 256;
+    private static final int MAX_TCP_THREADS = 64;
     private static final int CPUS_PER_TCP_THREAD = 4;
-    private static final int DEFAULT_MOST_TCP_THREADS = 4;
-    private static final long CLIENTS_SEEN_NS = 1_000_000_000;
+    private static final int DEFAULT_MAX_TCP_THREADS = 4;
+    private static final long CLIENT_CHECK_INTERVAL_NS = 1_000_000_000;
 
     public AeronSettings {
         requireTerm("ipc-term", ipcTermBytes);
@@ -78,14 +78,14 @@ public record AeronSettings(
         if (streamSessions < 1) {
             throw new IllegalArgumentException("steel.aeron.stream-sessions must be at least 1");
         }
-        if (tcpThreads < 0 || tcpThreads > MOST_TCP_THREADS) {
+        if (tcpThreads < 0 || tcpThreads > MAX_TCP_THREADS) {
             throw new IllegalArgumentException(
-                    "steel.aeron.tcp-threads must be from 0 to " + MOST_TCP_THREADS + ", it is " + tcpThreads);
+                    "steel.aeron.tcp-threads must be from 0 to " + MAX_TCP_THREADS + ", it is " + tcpThreads);
         }
         if (idleParkNs < 1 || lingerNs < 0 || driverTimeoutMs < 1) {
             throw new IllegalArgumentException("times of steel.aeron must be positive");
         }
-        if (clientTimeoutNs <= CLIENTS_SEEN_NS) {
+        if (clientTimeoutNs <= CLIENT_CHECK_INTERVAL_NS) {
             throw new IllegalArgumentException(
                     "steel.aeron.client-timeout must be longer than 1 s, the interval at which the driver"
                             + " checks its clients, but it is " + clientTimeoutNs + " ns");
@@ -138,7 +138,7 @@ public record AeronSettings(
     public int tcpThreadsFor(int cpus) {
         return tcpThreads > 0
                 ? tcpThreads
-                : Math.max(1, Math.min(DEFAULT_MOST_TCP_THREADS, cpus / CPUS_PER_TCP_THREAD));
+                : Math.max(1, Math.min(DEFAULT_MAX_TCP_THREADS, cpus / CPUS_PER_TCP_THREAD));
     }
 
     private static int bytes(Config aeron, String key) {
@@ -146,16 +146,16 @@ public record AeronSettings(
     }
 
     private static void requireTerm(String key, int bytes) {
-        if (bytes < SMALLEST_TERM || Integer.bitCount(bytes) != 1) {
+        if (bytes < MIN_TERM_BYTES || Integer.bitCount(bytes) != 1) {
             throw new IllegalArgumentException(
                     "steel.aeron." + key + " must be a power of two from 64 KiB to 1 GiB, it is " + bytes + " bytes");
         }
     }
 
     private static void requireMtu(String key, int bytes, int termBytes) {
-        if (bytes < SMALLEST_MTU || bytes > LARGEST_MTU || bytes % 32 != 0 || bytes > termBytes / 8) {
-            throw new IllegalArgumentException("steel.aeron." + key + " must be a multiple of 32 from " + SMALLEST_MTU
-                    + " to " + LARGEST_MTU + " and at most an eighth of the term, it is " + bytes);
+        if (bytes < MIN_MTU || bytes > MAX_MTU || bytes % 32 != 0 || bytes > termBytes / 8) {
+            throw new IllegalArgumentException("steel.aeron." + key + " must be a multiple of 32 from " + MIN_MTU
+                    + " to " + MAX_MTU + " and at most an eighth of the term, it is " + bytes);
         }
     }
 }

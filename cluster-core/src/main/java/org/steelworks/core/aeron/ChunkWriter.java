@@ -16,12 +16,12 @@ final class ChunkWriter {
     private static final int CHUNK_MULTIPLE = 64;
 
     /** Aeron requests a retry when the log rotates to its next term. */
-    private static final int TRIES = 3;
+    private static final int MAX_ATTEMPTS = 3;
 
     private static final int MAX_HELD = 1024;
 
     /** The log is temporarily full or has no subscriber. */
-    static final int NO_ROOM = -1;
+    static final int UNAVAILABLE = -1;
 
     /** The log is permanently full: a stream ends after 2^31 terms. */
     static final int FULL = -2;
@@ -41,7 +41,7 @@ final class ChunkWriter {
         this.faults = faults;
         this.counters = counters;
         this.seal = seal;
-        this.sealLength = seal == null ? 0 : FrameSeal.LENGTH;
+        this.sealLength = seal == null ? 0 : FrameSeal.OVERHEAD_BYTES;
     }
 
     /** A frame delayed by fault injection. */
@@ -50,44 +50,44 @@ final class ChunkWriter {
     /**
      * Writes the item's next chunk.
      *
-     * @return the payload bytes written or consumed by an injected fault, or {@link #NO_ROOM} or {@link #FULL}
+     * @return the payload bytes written or consumed by an injected fault, or {@link #UNAVAILABLE} or {@link #FULL}
      */
     int write(ExclusivePublication publication, PendingSend item, long nowNs) {
-        int chunk = item.nextChunk(largestChunk(publication));
+        int chunk = item.nextChunk(maxChunkBytes(publication));
         if (faults == LinkFaults.NONE) {
-            return claimed(publication, item, chunk, false);
+            return claimAndWrite(publication, item, chunk, false);
         }
         return switch (item.fate(faults, peer)) {
-            case PASS -> claimed(publication, item, chunk, false);
-            case CORRUPT -> claimed(publication, item, chunk, true);
+            case PASS -> claimAndWrite(publication, item, chunk, false);
+            case CORRUPT -> claimAndWrite(publication, item, chunk, true);
             case DROP -> chunk;
             case DELAY -> {
                 hold(item, chunk, nowNs + faults.delayNs());
                 yield chunk;
             }
             case DUPLICATE -> {
-                int left = claimed(publication, item, chunk, false);
-                if (left >= 0) {
+                int written = claimAndWrite(publication, item, chunk, false);
+                if (written >= 0) {
                     hold(item, chunk, nowNs);
                 }
-                yield left;
+                yield written;
             }
         };
     }
 
     /** Sends the delayed frames that are due, and returns their count. */
     int release(ExclusivePublication publication, long nowNs) {
-        int left = 0;
+        int sent = 0;
         while (!held.isEmpty() && held.peekFirst().dueNs() - nowNs <= 0) {
             UnsafeBuffer frame = held.peekFirst().frame();
-            if (offered(publication, frame) < 0) {
-                return left;
+            if (offerWithRetries(publication, frame) < 0) {
+                return sent;
             }
             held.removeFirst();
             count(frame.capacity());
-            left++;
+            sent++;
         }
-        return left;
+        return sent;
     }
 
     /** Discards all delayed frames. */
@@ -95,19 +95,19 @@ final class ChunkWriter {
         held.clear();
     }
 
-    private int largestChunk(ExclusivePublication publication) {
-        int room = publication.maxPayloadLength() - FrameEncoder.HEADER_LENGTH - sealLength;
-        return room - room % CHUNK_MULTIPLE;
+    private int maxChunkBytes(ExclusivePublication publication) {
+        int capacity = publication.maxPayloadLength() - FrameEncoder.HEADER_LENGTH - sealLength;
+        return capacity - capacity % CHUNK_MULTIPLE;
     }
 
-    private int claimed(ExclusivePublication publication, PendingSend item, int chunk, boolean corrupt) {
+    private int claimAndWrite(ExclusivePublication publication, PendingSend item, int chunk, boolean corrupt) {
         int length = FrameEncoder.HEADER_LENGTH + chunk + sealLength;
         long position = Publication.ADMIN_ACTION;
-        for (int i = 0; i < TRIES && position == Publication.ADMIN_ACTION; i++) {
+        for (int i = 0; i < MAX_ATTEMPTS && position == Publication.ADMIN_ACTION; i++) {
             position = publication.tryClaim(length, claim);
         }
         if (position < 0) {
-            return position == Publication.MAX_POSITION_EXCEEDED ? FULL : NO_ROOM;
+            return position == Publication.MAX_POSITION_EXCEEDED ? FULL : UNAVAILABLE;
         }
         boolean complete = false;
         try {
@@ -130,8 +130,8 @@ final class ChunkWriter {
 
     private void encode(MutableDirectBuffer buffer, int offset, PendingSend item, int chunk) {
         buffer.putBytes(offset + FrameEncoder.HEADER_LENGTH, item.payload(), item.nextByte(), chunk);
-        if (item.isPlace()) {
-            encoder.encodePlace(buffer, offset, item.key(), item.itemLength());
+        if (item.isLocation()) {
+            encoder.encodeLocation(buffer, offset, item.key(), item.itemLength());
         } else {
             encoder.encode(buffer, offset, item.key(), item.itemLength(), item.sent(), chunk);
         }
@@ -149,16 +149,16 @@ final class ChunkWriter {
         held.addLast(new HeldFrame(frame, dueNs));
     }
 
-    private static long offered(ExclusivePublication publication, UnsafeBuffer frame) {
+    private static long offerWithRetries(ExclusivePublication publication, UnsafeBuffer frame) {
         long position = Publication.ADMIN_ACTION;
-        for (int i = 0; i < TRIES && position == Publication.ADMIN_ACTION; i++) {
+        for (int i = 0; i < MAX_ATTEMPTS && position == Publication.ADMIN_ACTION; i++) {
             position = publication.offer(frame, 0, frame.capacity());
         }
         return position;
     }
 
-    private static void flip(MutableDirectBuffer buffer, int at) {
-        buffer.putByte(at, (byte) (buffer.getByte(at) ^ 1));
+    private static void flip(MutableDirectBuffer buffer, int index) {
+        buffer.putByte(index, (byte) (buffer.getByte(index) ^ 1));
     }
 
     private void count(int frameBytes) {

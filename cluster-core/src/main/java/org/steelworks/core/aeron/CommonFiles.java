@@ -103,8 +103,8 @@ final class CommonFiles {
     }
 
     private static void fillOnce(FileChannel channel, long bytes, CommonBuffer.Filler filler) throws IOException {
-        FileLock filling = channel.lock(FILL_LOCK, 1, false);
-        try (filling) {
+        FileLock fillLock = channel.lock(FILL_LOCK, 1, false);
+        try (fillLock) {
             if (state(channel) != READY) {
                 fill(channel, bytes, filler);
             }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DataKeys {
     private static final Logger LOG = LoggerFactory.getLogger(DataKeys.class);
-    private static final int SHORTEST_SECRET = 32;
+    private static final int MIN_SECRET_LENGTH = 32;
     private static final long REREAD_MS = 500;
     private static final ScheduledExecutorService READER = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "steel-data-keys");
@@ -63,9 +63,9 @@ final class DataKeys {
 
     private void reread() {
         try {
-            List<SecretKeySpec> now = read();
-            if (!now.equals(secrets)) {
-                secrets = now;
+            List<SecretKeySpec> latest = read();
+            if (!latest.equals(secrets)) {
+                secrets = latest;
             }
         } catch (IllegalArgumentException | UncheckedIOException e) {
             LOG.debug("The data keys stay unchanged", e);
@@ -82,14 +82,14 @@ final class DataKeys {
         // A file in any other format is a single secret, even if it has several lines, like base64 output.
         List<String> lines =
                 text.matches("[\\w-]{32}(\n[\\w-]{32})+") ? text.lines().toList() : List.of(text);
-        if (text.length() < SHORTEST_SECRET) {
+        if (text.length() < MIN_SECRET_LENGTH) {
             throw new IllegalArgumentException("steel.aeron.key-file " + file + " has a secret of " + text.length()
-                    + " characters, it needs " + SHORTEST_SECRET + ": steel cert makes one");
+                    + " characters, it needs " + MIN_SECRET_LENGTH + ": steel cert makes one");
         }
-        List<SecretKeySpec> read = new ArrayList<>();
+        List<SecretKeySpec> parsed = new ArrayList<>();
         for (String line : lines) {
-            read.add(new SecretKeySpec(line.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+            parsed.add(new SecretKeySpec(line.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
         }
-        return List.copyOf(read);
+        return List.copyOf(parsed);
     }
 }

@@ -45,20 +45,20 @@ public final class DataPlane implements Agent, AutoCloseable {
         this.endpoint = client.resolve(inbox);
         SharedFiles files = new SharedFiles(context.driverFolder());
         this.memory = new SharedMemory(context.settings().shareMemory(), files);
-        SenderContext shared =
+        SenderContext senderContext =
                 new SenderContext(client.aeron(), context.settings(), context.faults(), counters, memory, seal);
         this.receiver = new FrameReceiver(
                 inbox, context.sink(), counters, context.settings().partialItems(), new SharedReader(files), seal);
         boolean usesTcp = worker && context.settings().tcp() && !endpoint.udp().isEmpty();
         this.tcp = usesTcp ? receiver.openTcp(tcpSettings(context, endpoint, seal)) : null;
-        this.sender = new FrameSender(shared, endpoint, context.nanoClock(), worker, tcp);
+        this.sender = new FrameSender(senderContext, endpoint, context.nanoClock(), worker, tcp);
     }
 
-    private static TcpTransport.Settings tcpSettings(DataPlaneContext context, Endpoint own, FrameSeal seal) {
+    private static TcpTransport.Settings tcpSettings(DataPlaneContext context, Endpoint localEndpoint, FrameSeal seal) {
         AeronSettings settings = context.settings();
         return new TcpTransport.Settings(
-                DataPort.local(own.udp(), settings),
-                own.stream(),
+                DataPort.listenAddress(localEndpoint.udp(), settings),
+                localEndpoint.stream(),
                 settings.tcpThreadsFor(Runtime.getRuntime().availableProcessors()),
                 settings.streamSessions(),
                 seal == null ? List::of : seal::secrets,
@@ -75,7 +75,7 @@ public final class DataPlane implements Agent, AutoCloseable {
      * number.
      */
     public static DataPlane openForWorker(DataPlaneContext context) {
-        return open(context.at(DataPort.forBothProtocols(context.inbox(), context.settings())), true);
+        return open(context.withInbox(DataPort.forBothProtocols(context.inbox(), context.settings())), true);
     }
 
     private static DataPlane open(DataPlaneContext context, boolean worker) {
@@ -98,7 +98,7 @@ public final class DataPlane implements Agent, AutoCloseable {
     /**
      * Returns the allocator for zero-copy buffers. For an item in such a buffer, a local peer receives only the
      * location and reads the item from shared memory. The item must not change until its owner calls
-     * {@link BufferSource#renew}. Peers that have not read it by then lose it. Thread-safe.
+     * {@link BufferSource#invalidate}. Peers that have not read it by then lose it. Thread-safe.
      */
     public BufferSource memory() {
         return memory;
@@ -110,9 +110,9 @@ public final class DataPlane implements Agent, AutoCloseable {
     }
 
     /** Starts opening the stream to a peer. Opening a log is slow, so connect all peers before training. */
-    public void connect(PeerId peer, Endpoint at) {
+    public void connect(PeerId peer, Endpoint peerEndpoint) {
         client.requireOpen();
-        sender.connect(peer, at);
+        sender.connect(peer, peerEndpoint);
     }
 
     /**
@@ -161,7 +161,7 @@ public final class DataPlane implements Agent, AutoCloseable {
 
     /** Whether any stream from another machine is currently connected to this inbox. */
     public boolean isReached() {
-        return receiver.isReached();
+        return receiver.hasRemoteSender();
     }
 
     /** Why streams to or from these peers are missing, if this machine's shared memory is full; otherwise empty. */

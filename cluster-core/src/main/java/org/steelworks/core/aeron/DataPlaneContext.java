@@ -23,7 +23,7 @@ public record DataPlaneContext(
         LinkFaults faults,
         NanoClock nanoClock,
         IdleStrategy idle) {
-    DataPlaneContext at(Endpoint otherInbox) {
+    DataPlaneContext withInbox(Endpoint otherInbox) {
         return new DataPlaneContext(settings, driverFolder, otherInbox, sink, faults, nanoClock, idle);
     }
 }

@@ -64,12 +64,12 @@ public final class DataPlaneCounters {
     }
 
     void add(Counter counter, long amount) {
-        int at = counter.ordinal();
-        values.setOpaque(at, values.getOpaque(at) + amount);
+        int index = counter.ordinal();
+        values.setOpaque(index, values.getOpaque(index) + amount);
     }
 
     void refuse(FrameRefusal reason) {
-        int at = reason.ordinal();
-        refusals.setOpaque(at, refusals.getOpaque(at) + 1);
+        int index = reason.ordinal();
+        refusals.setOpaque(index, refusals.getOpaque(index) + 1);
     }
 }

@@ -11,12 +11,12 @@ import org.steelworks.core.tcp.TcpTransport;
 /** A process's data port. A worker has one port number for UDP and TCP. */
 final class DataPort {
     private static final Logger LOG = LoggerFactory.getLogger(DataPort.class);
-    private static final int TRIES = 16;
+    private static final int MAX_ATTEMPTS = 16;
 
     private DataPort() {}
 
     /** Returns the listen address for an advertised {@code host:port}. */
-    static String local(String advertised, AeronSettings settings) {
+    static String listenAddress(String advertised, AeronSettings settings) {
         return settings.bind().isEmpty() ? advertised : settings.bind() + portOf(advertised);
     }
 
@@ -30,16 +30,16 @@ final class DataPort {
         if (!inbox.udp().endsWith(":0")) {
             return inbox;
         }
-        InetSocketAddress any = TcpTransport.socketAddress(local(inbox.udp(), settings));
-        for (int i = 0; i < TRIES && !any.isUnresolved(); i++) {
+        InetSocketAddress bindAddress = TcpTransport.socketAddress(listenAddress(inbox.udp(), settings));
+        for (int i = 0; i < MAX_ATTEMPTS && !bindAddress.isUnresolved(); i++) {
             try (ServerSocketChannel tcp = ServerSocketChannel.open();
                     DatagramChannel udp = DatagramChannel.open()) {
-                int port = tcp.bind(any).socket().getLocalPort();
-                udp.bind(new InetSocketAddress(any.getAddress(), port));
+                int port = tcp.bind(bindAddress).socket().getLocalPort();
+                udp.bind(new InetSocketAddress(bindAddress.getAddress(), port));
                 String host = inbox.udp().substring(0, inbox.udp().lastIndexOf(':'));
                 return new Endpoint(inbox.machine(), inbox.stream(), host + ":" + port);
             } catch (IOException e) {
-                LOG.debug("a port of {} is not free for both TCP and UDP", any, e);
+                LOG.debug("a port of {} is not free for both TCP and UDP", bindAddress, e);
             }
         }
         return inbox;

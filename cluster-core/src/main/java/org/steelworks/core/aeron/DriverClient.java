@@ -49,9 +49,9 @@ final class DriverClient {
      * @throws DataPlaneLost if the driver is gone or has dropped this client
      */
     int doWork() {
-        int done = aeron.conductorAgentInvoker().invoke();
+        int workCount = aeron.conductorAgentInvoker().invoke();
         requireOpen();
-        return done;
+        return workCount;
     }
 
     void requireOpen() {
@@ -69,27 +69,27 @@ final class DriverClient {
         List<Subscription> inbox = new ArrayList<>();
         inbox.add(subscribe("aeron:ipc"));
         if (!context.inbox().udp().isEmpty()) {
-            inbox.add(subscribe("aeron:udp?endpoint=" + local(context.inbox().udp())));
+            inbox.add(subscribe("aeron:udp?endpoint=" + listenAddress(context.inbox().udp())));
         }
         return inbox;
     }
 
     /** Returns the endpoint to advertise, with port 0 replaced by the port that the kernel chose. */
     Endpoint resolve(List<Subscription> inbox) {
-        Endpoint asked = context.inbox();
-        if (asked.udp().isEmpty()) {
-            return asked;
+        Endpoint requested = context.inbox();
+        if (requested.udp().isEmpty()) {
+            return requested;
         }
         Subscription udp = inbox.get(inbox.size() - 1);
-        String bound = await("bind " + local(asked.udp()), udp::resolvedEndpoint);
+        String bound = await("bind " + listenAddress(requested.udp()), udp::resolvedEndpoint);
         String advertised = context.settings().bind().isEmpty()
                 ? bound
-                : asked.udp().substring(0, asked.udp().lastIndexOf(':')) + DataPort.portOf(bound);
-        return new Endpoint(asked.machine(), asked.stream(), advertised);
+                : requested.udp().substring(0, requested.udp().lastIndexOf(':')) + DataPort.portOf(bound);
+        return new Endpoint(requested.machine(), requested.stream(), advertised);
     }
 
-    private String local(String advertised) {
-        return DataPort.local(advertised, context.settings());
+    private String listenAddress(String advertised) {
+        return DataPort.listenAddress(advertised, context.settings());
     }
 
     void close() {
@@ -101,28 +101,28 @@ final class DriverClient {
         return await("open " + channel, () -> aeron.getSubscription(registration));
     }
 
-    private <T> T await(String what, Supplier<T> answer) {
+    private <T> T await(String action, Supplier<T> poll) {
         long deadlineNs = context.nanoClock().nanoTime()
                 + TimeUnit.MILLISECONDS.toNanos(context.settings().driverTimeoutMs());
         context.idle().reset();
         while (true) {
-            int done = doWork();
-            T given;
+            int workCount = doWork();
+            T result;
             try {
-                given = answer.get();
+                result = poll.get();
             } catch (AeronException e) {
-                throw new DataPlaneLost("the media driver cannot " + what + ": " + e.getMessage(), e);
+                throw new DataPlaneLost("the media driver cannot " + action + ": " + e.getMessage(), e);
             }
-            if (given != null) {
-                return given;
+            if (result != null) {
+                return result;
             }
             if (deadlineNs - context.nanoClock().nanoTime() < 0) {
                 throw new DataPlaneLost(
-                        "the media driver in " + context.driverFolder() + " did not " + what + " within "
+                        "the media driver in " + context.driverFolder() + " did not " + action + " within "
                                 + context.settings().driverTimeoutMs() + " ms",
                         null);
             }
-            context.idle().idle(done);
+            context.idle().idle(workCount);
         }
     }
 

@@ -19,18 +19,18 @@ final class DriverClock implements EpochClock {
     private static final String FILE = "clock";
 
     private final NanoClock nanoClock;
-    private final long aheadMs;
+    private final long offsetMs;
 
-    private DriverClock(NanoClock nanoClock, long aheadMs) {
+    private DriverClock(NanoClock nanoClock, long offsetMs) {
         this.nanoClock = nanoClock;
-        this.aheadMs = aheadMs;
+        this.offsetMs = offsetMs;
     }
 
     /** Creates the clock for a new driver, and writes its offset to {@code folder}. */
     static DriverClock start(Path folder, EpochClock wall, NanoClock nanoClock) throws IOException {
         DriverClock clock =
                 new DriverClock(nanoClock, wall.time() - TimeUnit.NANOSECONDS.toMillis(nanoClock.nanoTime()));
-        Files.writeString(folder.resolve(FILE), Long.toString(clock.aheadMs));
+        Files.writeString(folder.resolve(FILE), Long.toString(clock.offsetMs));
         return clock;
     }
 
@@ -55,6 +55,6 @@ final class DriverClock implements EpochClock {
 
     @Override
     public long time() {
-        return aheadMs + TimeUnit.NANOSECONDS.toMillis(nanoClock.nanoTime());
+        return offsetMs + TimeUnit.NANOSECONDS.toMillis(nanoClock.nanoTime());
     }
 }

@@ -70,14 +70,14 @@ final class DriverFolders {
 
     private static DriverFolderRule.Evidence evidence(Path folder, DriverFolderRule.Name name) throws IOException {
         return new DriverFolderRule.Evidence(
-                ProcessStart.of(name.pid()), isOfOurProcesses(folder), freshHeartbeat(folder));
+                ProcessStart.of(name.pid()), isInOurPidNamespace(folder), freshHeartbeat(folder));
     }
 
     /**
      * The namespace file is written first. If it is missing, the creator died before writing it, and the pid is assumed
      * to be local.
      */
-    private static boolean isOfOurProcesses(Path folder) throws IOException {
+    private static boolean isInOurPidNamespace(Path folder) throws IOException {
         try {
             return Files.readString(folder.resolve(NAMESPACE), StandardCharsets.UTF_8)
                     .equals(ownNamespace());
@@ -102,11 +102,11 @@ final class DriverFolders {
     private static boolean freshHeartbeat(Path folder) {
         try {
             // Aeron compares the heartbeat with the wall clock, but our drivers use DriverClock.
-            long jumpedMs =
+            long clockSkewMs =
                     System.currentTimeMillis() - DriverClock.of(driver(folder)).time();
             return CommonContext.isDriverActive(
                     driver(folder).toFile(),
-                    DriverFolderRule.FRESH_HEARTBEAT_MS + jumpedMs,
+                    DriverFolderRule.FRESH_HEARTBEAT_MS + clockSkewMs,
                     line -> LOG.debug("{}", line));
         } catch (RuntimeException e) {
             // A corrupt or incompatible counters file counts as no heartbeat.

@@ -39,10 +39,10 @@ final class FrameReceiver {
     private final FrameDecoder decoder = new FrameDecoder();
     private final FrameAssembly assembly;
     private final Long2LongHashMap oldestGeneration = new Long2LongHashMap(UNKNOWN_RUN);
-    private final SharedReader places;
+    private final SharedReader sharedReader;
     private final ControlledFragmentHandler handler =
             (buffer, offset, length, header) -> onFragment(buffer, offset, length);
-    private final ControlledFragmentHandler opening =
+    private final ControlledFragmentHandler decryptingHandler =
             (buffer, offset, length, header) -> onSealed(buffer, offset, length);
     /** Decrypts frames from other machines. Null without encryption. */
     private final FrameSeal seal;
@@ -57,13 +57,13 @@ final class FrameReceiver {
             ChunkSink sink,
             DataPlaneCounters counters,
             int partialItems,
-            SharedReader places,
+            SharedReader sharedReader,
             FrameSeal seal) {
         this.inbox = inbox;
         this.sink = sink;
         this.counters = counters;
         this.assembly = new FrameAssembly(partialItems);
-        this.places = places;
+        this.sharedReader = sharedReader;
         this.seal = seal;
     }
 
@@ -76,14 +76,14 @@ final class FrameReceiver {
     /** Starts accepting this run's frames of {@code generation} or later, and abandons older partial items. */
     void accept(long runTag, long generation) {
         oldestGeneration.put(runTag, generation);
-        places.forget();
+        sharedReader.unmapAll();
         abandon(key -> key.runTag() == runTag && key.generation() < generation);
     }
 
     /** From now on frames of this run are refused. */
     void leave(long runTag) {
         oldestGeneration.remove(runTag);
-        places.forget();
+        sharedReader.unmapAll();
         abandon(key -> key.runTag() == runTag);
     }
 
@@ -93,7 +93,7 @@ final class FrameReceiver {
     }
 
     /** Whether a sender is connected over the network. Subscription 0 is IPC, and subscription 1 is UDP. */
-    boolean isReached() {
+    boolean hasRemoteSender() {
         return inbox.size() > 1 && inbox.get(1).isConnected();
     }
 
@@ -110,7 +110,7 @@ final class FrameReceiver {
     int doWork() {
         int frames = 0;
         for (int i = 0; i < inbox.size(); i++) {
-            frames += inbox.get(i).controlledPoll(i == 0 || seal == null ? handler : opening, BURST);
+            frames += inbox.get(i).controlledPoll(i == 0 || seal == null ? handler : decryptingHandler, BURST);
             rethrow();
         }
         if (tcp != null) {
@@ -136,7 +136,7 @@ final class FrameReceiver {
         try {
             // Stop polling after a whole shared-memory item, so that the caller can first handle pending work, such as
             // results of the previous item.
-            return take(buffer, offset, length)
+            return handleFrame(buffer, offset, length)
                     ? ControlledFragmentHandler.Action.BREAK
                     : ControlledFragmentHandler.Action.CONTINUE;
         } catch (RuntimeException e) {
@@ -158,29 +158,29 @@ final class FrameReceiver {
      *
      * @return whether it was the shared-memory location of an accepted item
      */
-    boolean take(DirectBuffer buffer, int offset, int length) {
+    boolean handleFrame(DirectBuffer buffer, int offset, int length) {
         counters.add(Counter.FRAMES_IN, 1);
         counters.add(Counter.BYTES_IN, length);
         FrameRefusal refusal = decoder.decode(buffer, offset, length);
         if (refusal == FrameRefusal.NONE) {
-            refusal = membership(decoder.key());
+            refusal = checkGeneration(decoder.key());
         }
         if (refusal == FrameRefusal.NONE && tcp != null && tcp.isReceiving(decoder.key())) {
             refusal = FrameRefusal.UNWANTED;
         }
-        boolean place = refusal == FrameRefusal.NONE && decoder.isPlace();
-        if (place) {
+        boolean isLocation = refusal == FrameRefusal.NONE && decoder.isPlace();
+        if (isLocation) {
             refusal = fetch(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
         } else if (refusal == FrameRefusal.NONE) {
-            refusal = place(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
+            refusal = storeChunk(decoder.key(), buffer, offset + FrameEncoder.HEADER_LENGTH);
         }
         if (refusal != FrameRefusal.NONE) {
             counters.refuse(refusal);
         }
-        return place && refusal == FrameRefusal.NONE;
+        return isLocation && refusal == FrameRefusal.NONE;
     }
 
-    private FrameRefusal membership(FrameKey key) {
+    private FrameRefusal checkGeneration(FrameKey key) {
         long oldest = oldestGeneration.get(key.runTag());
         if (oldest == UNKNOWN_RUN) {
             return FrameRefusal.OTHER_RUN;
@@ -188,7 +188,7 @@ final class FrameReceiver {
         return key.generation() < oldest ? FrameRefusal.STALE : FrameRefusal.NONE;
     }
 
-    private FrameRefusal place(FrameKey key, DirectBuffer buffer, int chunkOffset) {
+    private FrameRefusal storeChunk(FrameKey key, DirectBuffer buffer, int chunkOffset) {
         PartialItem item = assembly.find(key);
         if (item == null) {
             ByteBuffer memory = sink.destination(key, decoder.totalLength());
@@ -213,14 +213,14 @@ final class FrameReceiver {
             }
             case SCATTERED -> FrameRefusal.SCATTERED;
             case COMPLETE -> {
-                completed(item);
+                complete(item);
                 yield FrameRefusal.NONE;
             }
         };
     }
 
-    private void completed(PartialItem item) {
-        assembly.forget(item.key());
+    private void complete(PartialItem item) {
+        assembly.remove(item.key());
         abandonFrames(item.key());
         counters.add(Counter.ITEMS_IN, 1);
         sink.onComplete(item.key(), item.memory());
@@ -229,8 +229,8 @@ final class FrameReceiver {
     /** Abandons any partial copy of a bulk item that arrived in frames, from any sender. */
     private void abandonFrames(FrameKey key) {
         if (key.kind().bulk() && assembly.size() > 0) {
-            FrameKey item = key.fromAnybody();
-            assembly.forgetAll(other -> other.fromAnybody().equals(item)).forEach(this::abandoned);
+            FrameKey item = key.withoutSender();
+            assembly.removeAll(other -> other.withoutSender().equals(item)).forEach(this::reportAbandoned);
         }
     }
 
@@ -238,54 +238,54 @@ final class FrameReceiver {
     private FrameRefusal fetch(FrameKey key, DirectBuffer buffer, int offset) {
         ByteBuffer chunk = ByteBuffer.allocate(decoder.chunkLength());
         buffer.getBytes(offset, chunk, 0, chunk.capacity());
-        PlaceFrame place = PlaceFrame.decode(chunk).orElse(null);
-        if (place == null) {
+        PlaceFrame location = PlaceFrame.decode(chunk).orElse(null);
+        if (location == null) {
             return FrameRefusal.BOUNDS;
         }
         PartialItem item = assembly.find(key);
         int length = decoder.totalLength();
-        if (sink.onRemote(key, length, () -> places.open(place, length))) {
+        if (sink.onRemote(key, length, () -> sharedReader.open(location, length))) {
             if (item != null) {
-                assembly.forget(key);
-                abandoned(item);
+                assembly.remove(key);
+                reportAbandoned(item);
             }
             counters.add(Counter.ITEMS_IN, 1);
             return FrameRefusal.NONE;
         }
         if (item == null) {
-            ByteBuffer given = sink.destination(key, decoder.totalLength());
-            if (given == null) {
+            ByteBuffer destination = sink.destination(key, decoder.totalLength());
+            if (destination == null) {
                 return FrameRefusal.UNWANTED;
             }
-            item = assembly.begin(key, decoder.totalLength(), given);
+            item = assembly.begin(key, decoder.totalLength(), destination);
         } else if (item.totalLength() != decoder.totalLength()) {
             return FrameRefusal.CONFLICT;
         }
         ByteBuffer memory = item.memory().duplicate();
-        if (places.copy(place, memory.limit(memory.position() + item.totalLength()))) {
-            completed(item);
+        if (sharedReader.copy(location, memory.limit(memory.position() + item.totalLength()))) {
+            complete(item);
             return FrameRefusal.NONE;
         }
-        assembly.forget(key);
-        abandoned(item);
+        assembly.remove(key);
+        reportAbandoned(item);
         return FrameRefusal.MOVED;
     }
 
     private void evict() {
         PartialItem evicted = assembly.evict();
         if (evicted != null) {
-            abandoned(evicted);
+            reportAbandoned(evicted);
         }
     }
 
-    private void abandon(Predicate<FrameKey> which) {
-        assembly.forgetAll(which).forEach(this::abandoned);
+    private void abandon(Predicate<FrameKey> filter) {
+        assembly.removeAll(filter).forEach(this::reportAbandoned);
         if (tcp != null) {
-            tcp.abandon(which);
+            tcp.abandon(filter);
         }
     }
 
-    private void abandoned(PartialItem item) {
+    private void reportAbandoned(PartialItem item) {
         counters.add(Counter.ABANDONED_ITEMS, 1);
         sink.onAbandoned(item.key(), item.memory());
     }
@@ -293,7 +293,7 @@ final class FrameReceiver {
     private final class TcpItems implements TcpSink {
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {
-            FrameRefusal refusal = membership(key);
+            FrameRefusal refusal = checkGeneration(key);
             if (refusal != FrameRefusal.NONE) {
                 counters.refuse(refusal);
                 return null;

@@ -32,17 +32,17 @@ final class FrameSeal {
     private static final int SALT = 16;
     private static final int NONCE = 12;
     /** The bytes that encryption adds to a frame. */
-    static final int LENGTH = TAG + SALT + Long.BYTES;
+    static final int OVERHEAD_BYTES = TAG + SALT + Long.BYTES;
 
     /** Warm-up frames are small, because JIT compilation depends on the number of calls. */
     private static final int WARM_BYTES = 88;
 
     private static final int WARM_FRAMES = 8000;
-    private static final long WARM_AT_MOST_NS = 5_000_000_000L;
+    private static final long MAX_WARM_UP_NS = 5_000_000_000L;
 
     static final long FRAMES_PER_KEY = 1L << 27;
     /** The maximum number of cached sender keys. */
-    private static final int KEPT_KEYS = 4096;
+    private static final int MAX_CACHED_KEYS = 4096;
 
     private final DataKeys source;
     private final long framesPerKey;
@@ -54,7 +54,7 @@ final class FrameSeal {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<ByteBuffer, SecretKeySpec> eldest) {
-            return size() > KEPT_KEYS;
+            return size() > MAX_CACHED_KEYS;
         }
     };
     private final byte[] nonce = new byte[NONCE];
@@ -62,7 +62,7 @@ final class FrameSeal {
     private byte[] out = new byte[1 << 12];
     private List<SecretKeySpec> secrets = List.of();
     /** Null if the next frame needs a new salt. */
-    private SecretKeySpec own;
+    private SecretKeySpec sendKey;
 
     private long count;
 
@@ -100,48 +100,48 @@ final class FrameSeal {
             // Without C2, warm-up does not help.
             return;
         }
-        UnsafeBuffer frame = new UnsafeBuffer(ByteBuffer.allocateDirect(WARM_BYTES + LENGTH));
-        long beganNs = System.nanoTime();
-        for (int i = 0; i < WARM_FRAMES && System.nanoTime() - beganNs < WARM_AT_MOST_NS; i++) {
+        UnsafeBuffer frame = new UnsafeBuffer(ByteBuffer.allocateDirect(WARM_BYTES + OVERHEAD_BYTES));
+        long startNs = System.nanoTime();
+        for (int i = 0; i < WARM_FRAMES && System.nanoTime() - startNs < MAX_WARM_UP_NS; i++) {
             seal(frame, 0, WARM_BYTES);
-            open(frame, 0, WARM_BYTES + LENGTH);
+            open(frame, 0, WARM_BYTES + OVERHEAD_BYTES);
         }
     }
 
     /** Forgets the derived keys when the secrets have changed. */
     @SuppressWarnings("ReferenceEquality") // a list is replaced only when its content changes
     private void followRotation() {
-        List<SecretKeySpec> now = source.current();
-        if (now != secrets) {
-            secrets = now;
+        List<SecretKeySpec> latest = source.current();
+        if (latest != secrets) {
+            secrets = latest;
             keys.clear();
-            own = null;
+            sendKey = null;
         }
     }
 
-    private static SecretKeySpec key(SecretKeySpec secret, byte[] of) throws GeneralSecurityException {
+    private static SecretKeySpec key(SecretKeySpec secret, byte[] keySalt) throws GeneralSecurityException {
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(secret);
-        return new SecretKeySpec(mac.doFinal(of), "AES");
+        return new SecretKeySpec(mac.doFinal(keySalt), "AES");
     }
 
-    /** Encrypts a frame in place. The buffer must have {@link #LENGTH} spare bytes after the frame. */
+    /** Encrypts a frame in place. The buffer must have {@link #OVERHEAD_BYTES} spare bytes after the frame. */
     void seal(MutableDirectBuffer buffer, int offset, int length) {
-        reserve(length + LENGTH);
+        reserve(length + OVERHEAD_BYTES);
         buffer.getBytes(offset, in, 0, length);
         followRotation();
         try {
-            if (own == null || count == framesPerKey) {
+            if (sendKey == null || count == framesPerKey) {
                 random.nextBytes(salt);
-                own = key(secrets.get(0), salt);
+                sendKey = key(secrets.get(0), salt);
                 count = 0;
             }
             count++;
-            cipher.init(Cipher.ENCRYPT_MODE, own, nonce(count));
-            int sealed = cipher.doFinal(in, 0, length, out, 0);
-            buffer.putBytes(offset, out, 0, sealed);
-            buffer.putBytes(offset + sealed, salt);
-            buffer.putLong(offset + sealed + SALT, count);
+            cipher.init(Cipher.ENCRYPT_MODE, sendKey, nonce(count));
+            int sealedLength = cipher.doFinal(in, 0, length, out, 0);
+            buffer.putBytes(offset, out, 0, sealedLength);
+            buffer.putBytes(offset + sealedLength, salt);
+            buffer.putLong(offset + sealedLength + SALT, count);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("a frame cannot be encrypted", e);
         }
@@ -149,23 +149,23 @@ final class FrameSeal {
 
     /** Decrypts a frame. Returns null if it fails authentication. The result is valid until the next call. */
     UnsafeBuffer open(DirectBuffer buffer, int offset, int length) {
-        int sealed = length - SALT - Long.BYTES;
-        if (sealed < TAG) {
+        int sealedLength = length - SALT - Long.BYTES;
+        if (sealedLength < TAG) {
             return null;
         }
         reserve(length);
         buffer.getBytes(offset, in, 0, length);
-        long number = buffer.getLong(offset + sealed + SALT);
+        long number = buffer.getLong(offset + sealedLength + SALT);
         followRotation();
-        ByteBuffer sender = ByteBuffer.wrap(Arrays.copyOfRange(in, sealed, sealed + SALT));
+        ByteBuffer sender = ByteBuffer.wrap(Arrays.copyOfRange(in, sealedLength, sealedLength + SALT));
         try {
-            SecretKeySpec known = keys.get(sender);
-            if (known != null) {
-                return decrypted(known, number, sealed);
+            SecretKeySpec cachedKey = keys.get(sender);
+            if (cachedKey != null) {
+                return decrypt(cachedKey, number, sealedLength);
             }
             for (SecretKeySpec secret : secrets) {
                 SecretKeySpec key = key(secret, sender.array());
-                UnsafeBuffer frame = decrypted(key, number, sealed);
+                UnsafeBuffer frame = decrypt(key, number, sealedLength);
                 if (frame != null) {
                     keys.put(sender, key);
                     return frame;
@@ -177,10 +177,10 @@ final class FrameSeal {
         }
     }
 
-    private UnsafeBuffer decrypted(SecretKeySpec key, long number, int sealed) throws GeneralSecurityException {
+    private UnsafeBuffer decrypt(SecretKeySpec key, long number, int sealedLength) throws GeneralSecurityException {
         cipher.init(Cipher.DECRYPT_MODE, key, nonce(number));
         try {
-            return new UnsafeBuffer(out, 0, cipher.doFinal(in, 0, sealed, out, 0));
+            return new UnsafeBuffer(out, 0, cipher.doFinal(in, 0, sealedLength, out, 0));
         } catch (AEADBadTagException e) {
             return null;
         }

@@ -21,39 +21,39 @@ final class FrameSender {
     private static final PeerRoute[] NO_LINKS = {};
 
     private final SenderContext context;
-    private final Endpoint own;
+    private final Endpoint localEndpoint;
     private final NanoClock clock;
     private final boolean worker;
     private final TcpTransport tcp;
     private final Map<PeerId, PeerRoute> links = new LinkedHashMap<>();
-    private PeerRoute[] turns = NO_LINKS;
-    private int firstTurn;
+    private PeerRoute[] routes = NO_LINKS;
+    private int firstRoute;
 
     /** @param tcp null if this process does not use TCP */
-    FrameSender(SenderContext context, Endpoint own, NanoClock clock, boolean worker, TcpTransport tcp) {
+    FrameSender(SenderContext context, Endpoint localEndpoint, NanoClock clock, boolean worker, TcpTransport tcp) {
         this.worker = worker;
         this.tcp = tcp;
         this.context = context;
-        this.own = own;
+        this.localEndpoint = localEndpoint;
         this.clock = clock;
     }
 
     /** Begins to open the stream to a peer; a stream to another endpoint of the same peer is revoked first. */
     void connect(PeerId peer, Endpoint endpoint) {
-        PeerRoute present = links.get(peer);
-        if (present != null && present.stream().endpoint().equals(endpoint)) {
+        PeerRoute existing = links.get(peer);
+        if (existing != null && existing.stream().endpoint().equals(endpoint)) {
             return;
         }
-        StreamPlan.Route route = StreamPlan.route(own, endpoint, context.settings());
+        StreamPlan.Route route = StreamPlan.route(localEndpoint, endpoint, context.settings());
         disconnect(peer, true);
         links.put(peer, new PeerRoute(peer, endpoint, route, context, worker, tcp, clock.nanoTime()));
-        turns = links.values().toArray(NO_LINKS);
+        routes = links.values().toArray(NO_LINKS);
     }
 
     void disconnect(PeerId peer, boolean revoke) {
         PeerRoute link = links.remove(peer);
         if (link != null) {
-            turns = links.values().toArray(NO_LINKS);
+            routes = links.values().toArray(NO_LINKS);
             link.close(revoke, clock.nanoTime());
         }
     }
@@ -65,13 +65,13 @@ final class FrameSender {
 
     void expectBulk(Set<PeerId> peers) {
         long nowNs = clock.nanoTime();
-        long remote = peers.stream()
+        long remotePeers = peers.stream()
                 .filter(peer ->
                         links.containsKey(peer) && !links.get(peer).stream().sharesMemory())
                 .count();
         links.forEach((peer, link) -> {
             if (peers.contains(peer)) {
-                link.openBulk((int) remote, nowNs);
+                link.openBulk((int) remotePeers, nowNs);
             } else {
                 link.closeBulk(false, nowNs);
             }
@@ -97,40 +97,40 @@ final class FrameSender {
         if (link == null) {
             return SendResult.CLOSED;
         }
-        PlaceFrame place = link.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
-        PendingSend item = place == null
+        PlaceFrame location = link.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
+        PendingSend item = location == null
                 ? new PendingSend(key, payload, offset, length, listener)
-                : PendingSend.placed(key, place, length, listener);
+                : PendingSend.ofLocation(key, location, length, listener);
         return link.send(item, BURST, clock.nanoTime());
     }
 
-    void cancel(Predicate<FrameKey> which) {
-        for (PeerRoute link : turns) {
-            link.cancel(which);
+    void cancel(Predicate<FrameKey> filter) {
+        for (PeerRoute link : routes) {
+            link.cancel(filter);
         }
     }
 
     /** Returns the work count. If it is 0, the caller may idle. */
     int doWork() {
-        PeerRoute[] now = turns;
-        if (now.length == 0) {
+        PeerRoute[] snapshot = routes;
+        if (snapshot.length == 0) {
             return 0;
         }
         long nowNs = clock.nanoTime();
-        int done = 0;
-        firstTurn = (firstTurn + 1) % now.length;
-        for (int i = 0; i < now.length; i++) {
-            done += now[(firstTurn + i) % now.length].doWork(BURST, nowNs);
+        int workCount = 0;
+        firstRoute = (firstRoute + 1) % snapshot.length;
+        for (int i = 0; i < snapshot.length; i++) {
+            workCount += snapshot[(firstRoute + i) % snapshot.length].doWork(BURST, nowNs);
         }
-        return done;
+        return workCount;
     }
 
     void close() {
         long nowNs = clock.nanoTime();
-        PeerRoute[] last = turns;
+        PeerRoute[] snapshot = routes;
         links.clear();
-        turns = NO_LINKS;
-        for (PeerRoute link : last) {
+        routes = NO_LINKS;
+        for (PeerRoute link : snapshot) {
             link.close(false, nowNs);
         }
     }

@@ -34,7 +34,7 @@ public final class MediaDriverOwner implements AutoCloseable {
      * The number of concurrent senders whose windows must fit in one socket buffer. Overflow causes loss and
      * retransmission, which costs far more than a smaller window.
      */
-    private static final int SENDERS_AT_ONCE = 4;
+    private static final int CONCURRENT_SENDERS = 4;
 
     private final Path folder;
     private final MediaDriver driver;
@@ -70,7 +70,7 @@ public final class MediaDriverOwner implements AutoCloseable {
         try {
             driver = MediaDriver.launch(context(settings, DriverFolders.driver(folder), clock));
         } catch (RuntimeException e) {
-            deleteAfter(folder, e);
+            deleteAfterFailure(folder, e);
             throw new MediaDriverRefused("the Aeron media driver did not start in " + folder + ": " + e, e);
         }
         LOG.info("media driver of node {} started in {}, {} threading", node, folder, settings.threading());
@@ -124,7 +124,7 @@ public final class MediaDriverOwner implements AutoCloseable {
     private static MediaDriver.Context context(AeronSettings settings, Path driverFolder, DriverClock clock) {
         int socketBuffer = grantedBuffer(settings.socketBufferBytes());
         int window = Math.min(
-                settings.receiverWindowBytes(), Math.min(socketBuffer / SENDERS_AT_ONCE, settings.udpTermBytes() / 2));
+                settings.receiverWindowBytes(), Math.min(socketBuffer / CONCURRENT_SENDERS, settings.udpTermBytes() / 2));
         int largestTerm = Math.max(settings.ipcTermBytes(), settings.udpTermBytes());
         boolean shared = settings.threading() == AeronSettings.Threading.SHARED;
         return new MediaDriver.Context()
@@ -160,26 +160,26 @@ public final class MediaDriverOwner implements AutoCloseable {
     }
 
     /** Returns the socket buffer size that the kernel grants. The driver rejects a larger window. */
-    private static int grantedBuffer(int askedBytes) {
+    private static int grantedBuffer(int requestedBytes) {
         try (DatagramChannel probe = DatagramChannel.open()) {
-            probe.setOption(StandardSocketOptions.SO_RCVBUF, askedBytes);
-            probe.setOption(StandardSocketOptions.SO_SNDBUF, askedBytes);
+            probe.setOption(StandardSocketOptions.SO_RCVBUF, requestedBytes);
+            probe.setOption(StandardSocketOptions.SO_SNDBUF, requestedBytes);
             int granted = Math.min(
                     probe.getOption(StandardSocketOptions.SO_RCVBUF), probe.getOption(StandardSocketOptions.SO_SNDBUF));
-            if (granted < askedBytes) {
+            if (granted < requestedBytes) {
                 LOG.warn(
                         "the kernel grants socket buffers of {} bytes, steel.aeron.socket-buffer asks for {}: raise"
                                 + " net.core.rmem_max and net.core.wmem_max for full UDP speed",
                         granted,
-                        askedBytes);
+                        requestedBytes);
             }
-            return Math.min(askedBytes, granted);
+            return Math.min(requestedBytes, granted);
         } catch (IOException e) {
             throw new MediaDriverRefused("no UDP socket can be opened: " + e, e);
         }
     }
 
-    private static void deleteAfter(Path folder, RuntimeException cause) {
+    private static void deleteAfterFailure(Path folder, RuntimeException cause) {
         try {
             DriverFolders.delete(folder);
         } catch (IOException e) {

@@ -10,16 +10,16 @@ import org.agrona.concurrent.IdleStrategy;
  */
 final class PatientIdle implements IdleStrategy {
     /** Each sleep, and so the added latency, is the idle time divided by this number. */
-    private static final int SHARE = 16;
+    private static final int IDLE_DIVISOR = 16;
 
-    private static final long SHORTEST_NS = 1_000;
+    private static final long MIN_SLEEP_NS = 1_000;
 
-    private final long longestNs;
+    private final long maxSleepNs;
     private long sleptNs;
 
-    /** @param longestNs the maximum sleep */
-    PatientIdle(long longestNs) {
-        this.longestNs = longestNs;
+    /** @param maxSleepNs the maximum sleep */
+    PatientIdle(long maxSleepNs) {
+        this.maxSleepNs = maxSleepNs;
     }
 
     @Override
@@ -34,14 +34,14 @@ final class PatientIdle implements IdleStrategy {
     @Override
     public void idle() {
         // Measure the actual sleep: the kernel extends even the shortest to 50 microseconds or more.
-        long fromNs = System.nanoTime();
-        LockSupport.parkNanos(sleepNs(sleptNs, longestNs));
-        sleptNs += System.nanoTime() - fromNs;
+        long startNs = System.nanoTime();
+        LockSupport.parkNanos(sleepNs(sleptNs, maxSleepNs));
+        sleptNs += System.nanoTime() - startNs;
     }
 
     /** Returns the next sleep duration, given the total time slept since the last work. */
-    static long sleepNs(long sleptNs, long longestNs) {
-        return Math.min(longestNs, Math.max(SHORTEST_NS, sleptNs / SHARE));
+    static long sleepNs(long sleptNs, long maxSleepNs) {
+        return Math.min(maxSleepNs, Math.max(MIN_SLEEP_NS, sleptNs / IDLE_DIVISOR));
     }
 
     @Override

@@ -44,7 +44,7 @@ final class PeerLink {
     private ExclusivePublication publication;
     private long registration;
     private boolean connected;
-    private boolean progressing;
+    private boolean sending;
     private long dueNs;
     private long backoffNs;
 
@@ -87,14 +87,14 @@ final class PeerLink {
         }
         if (queue.has(item.key())) {
             // The receiver requested an item again that is still queued on a slow link.
-            item.end(SendListener.Outcome.DROPPED);
+            item.finish(SendListener.Outcome.DROPPED);
             return SendResult.SENT;
         }
         if (!queue.offer(item)) {
             counters.add(Counter.BACK_PRESSURED, 1);
             return SendResult.BACK_PRESSURED;
         }
-        progress(burst, nowNs);
+        sendQueued(burst, nowNs);
         return SendResult.SENT;
     }
 
@@ -108,8 +108,8 @@ final class PeerLink {
         };
     }
 
-    void cancel(Predicate<FrameKey> which) {
-        drop(queue.removeAll(item -> which.test(item.key())));
+    void cancel(Predicate<FrameKey> filter) {
+        drop(queue.removeAll(item -> filter.test(item.key())));
     }
 
     boolean has(FrameKey key) {
@@ -167,7 +167,7 @@ final class PeerLink {
                 backoffNs = settings.reopenFirstNs();
                 LOG.debug("stream to {} has its reader", peer);
             }
-            return progress(burst, nowNs);
+            return sendQueued(burst, nowNs);
         }
         if (connected) {
             connected = false;
@@ -181,32 +181,32 @@ final class PeerLink {
         return 0;
     }
 
-    private int progress(int burst, long nowNs) {
-        if (progressing) {
+    private int sendQueued(int burst, long nowNs) {
+        if (sending) {
             // Reentrant call from a listener. The outer call's loop will send the newly queued item.
             return 0;
         }
-        progressing = true;
+        sending = true;
         try {
-            int done = writer.release(publication, nowNs);
-            while (done < burst && state == State.OPEN && step(nowNs)) {
-                done++;
+            int workCount = writer.release(publication, nowNs);
+            while (workCount < burst && state == State.OPEN && sendChunk(nowNs)) {
+                workCount++;
             }
-            return done;
+            return workCount;
         } finally {
-            progressing = false;
+            sending = false;
         }
     }
 
     /** Sends one chunk. Returns false if the queue is empty or the log is full. */
-    private boolean step(long nowNs) {
+    private boolean sendChunk(long nowNs) {
         PendingSend item = queue.next();
         if (item == null) {
             return false;
         }
         int chunk = writer.write(publication, item, nowNs);
         if (chunk == ChunkWriter.FULL) {
-            followOn(nowNs);
+            rollOver(nowNs);
         }
         if (chunk < 0) {
             return false;
@@ -214,13 +214,13 @@ final class PeerLink {
         if (item.advance(chunk)) {
             queue.removeNext(item);
             counters.add(Counter.ITEMS_OUT, 1);
-            item.end(SendListener.Outcome.LOGGED);
+            item.finish(SendListener.Outcome.LOGGED);
         }
         return true;
     }
 
     /** Replaces an exhausted stream immediately. Its data stays readable, and queued items use the new stream. */
-    private void followOn(long nowNs) {
+    private void rollOver(long nowNs) {
         release(false);
         writer.clear();
         counters.add(Counter.REOPENED, 1);
@@ -260,7 +260,7 @@ final class PeerLink {
     private void drop(List<PendingSend> items) {
         for (PendingSend item : items) {
             counters.add(Counter.DROPPED_ITEMS, 1);
-            item.end(SendListener.Outcome.DROPPED);
+            item.finish(SendListener.Outcome.DROPPED);
         }
     }
 

@@ -103,7 +103,7 @@ final class PeerRoute {
             return stream.send(item, burst, nowNs);
         }
         if (has(item.key())) {
-            item.end(SendListener.Outcome.DROPPED);
+            item.finish(SendListener.Outcome.DROPPED);
             return SendResult.SENT;
         }
         openBulk(Integer.MAX_VALUE, nowNs);
@@ -125,7 +125,7 @@ final class PeerRoute {
         tcp.send(item.key(), item.bytes(), delivered -> {
             counters.add(delivered ? Counter.ITEMS_OUT : Counter.DROPPED_ITEMS, 1);
             counters.add(Counter.TCP_BYTES_OUT, delivered ? item.itemLength() : 0);
-            item.end(delivered ? SendListener.Outcome.LOGGED : SendListener.Outcome.DROPPED);
+            item.finish(delivered ? SendListener.Outcome.LOGGED : SendListener.Outcome.DROPPED);
         });
         return SendResult.SENT;
     }
@@ -152,18 +152,18 @@ final class PeerRoute {
         }
         for (PendingSend item : link.withdrawBulk()) {
             if (sendOverTcp(item) != SendResult.SENT) {
-                item.end(SendListener.Outcome.DROPPED);
+                item.finish(SendListener.Outcome.DROPPED);
             }
         }
     }
 
-    void cancel(Predicate<FrameKey> which) {
-        stream.cancel(which);
+    void cancel(Predicate<FrameKey> filter) {
+        stream.cancel(filter);
         if (large != null) {
-            large.cancel(which);
+            large.cancel(filter);
         }
         if (tcp != null) {
-            tcp.cancel(which);
+            tcp.cancel(filter);
         }
     }
 

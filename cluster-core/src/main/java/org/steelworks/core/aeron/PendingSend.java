@@ -15,7 +15,7 @@ final class PendingSend {
     private final int length;
     private final SendListener listener;
     /** The item's size in bytes if only its location is sent, otherwise -1. */
-    private final int placedLength;
+    private final int sharedLength;
 
     private int sent;
     private LinkFaults.Fate fate;
@@ -25,29 +25,29 @@ final class PendingSend {
     }
 
     private PendingSend(
-            FrameKey key, ByteBuffer payload, int offset, int length, SendListener listener, int placedLength) {
+            FrameKey key, ByteBuffer payload, int offset, int length, SendListener listener, int sharedLength) {
         this.key = key;
         this.payload = payload;
         this.offset = offset;
         this.length = length;
         this.listener = listener;
-        this.placedLength = placedLength;
+        this.sharedLength = sharedLength;
     }
 
     /** Creates a send of the location only. The receiver reads the {@code length} bytes from shared memory. */
-    static PendingSend placed(FrameKey key, PlaceFrame place, int length, SendListener listener) {
-        ByteBuffer bytes = place.encode();
+    static PendingSend ofLocation(FrameKey key, PlaceFrame location, int length, SendListener listener) {
+        ByteBuffer bytes = location.encode();
         return new PendingSend(key, bytes, 0, bytes.remaining(), listener, length);
     }
 
     /** Whether the payload is the item's shared-memory location. */
-    boolean isPlace() {
-        return placedLength >= 0;
+    boolean isLocation() {
+        return sharedLength >= 0;
     }
 
     /** Returns the size of the item itself in bytes, even if only its location is sent. */
     int itemLength() {
-        return isPlace() ? placedLength : length;
+        return isLocation() ? sharedLength : length;
     }
 
     FrameKey key() {
@@ -73,8 +73,8 @@ final class PendingSend {
         return offset + sent;
     }
 
-    int nextChunk(int largest) {
-        return Math.min(largest, length - sent);
+    int nextChunk(int maxBytes) {
+        return Math.min(maxBytes, length - sent);
     }
 
     /** Returns the injected fault for the next chunk. It is drawn once, and reused for retries. */
@@ -92,7 +92,7 @@ final class PendingSend {
         return sent == length;
     }
 
-    void end(SendListener.Outcome outcome) {
+    void finish(SendListener.Outcome outcome) {
         listener.onDone(key, outcome);
     }
 }

@@ -19,7 +19,7 @@ final class SendQueue {
     private final int maxItems;
     private final Deque<PendingSend> urgent = new ArrayDeque<>();
     private final Deque<PendingSend> bulk = new ArrayDeque<>();
-    private final Deque<PendingSend> patient = new ArrayDeque<>();
+    private final Deque<PendingSend> background = new ArrayDeque<>();
     private final Set<FrameKey> keys = new HashSet<>();
 
     SendQueue(int maxItems) {
@@ -43,8 +43,8 @@ final class SendQueue {
 
     /** Returns the item to send next, or null if the queue is empty. */
     PendingSend next() {
-        Deque<PendingSend> waiting = !urgent.isEmpty() ? urgent : !bulk.isEmpty() ? bulk : patient;
-        return waiting.peekFirst();
+        Deque<PendingSend> queue = !urgent.isEmpty() ? urgent : !bulk.isEmpty() ? bulk : background;
+        return queue.peekFirst();
     }
 
     /** Removes the item that {@link #next()} returned. */
@@ -54,17 +54,17 @@ final class SendQueue {
     }
 
     /** Removes and returns the items that match. */
-    List<PendingSend> removeAll(Predicate<PendingSend> which) {
+    List<PendingSend> removeAll(Predicate<PendingSend> filter) {
         List<PendingSend> removed = new ArrayList<>();
-        drain(urgent, which, removed);
-        drain(bulk, which, removed);
-        drain(patient, which, removed);
+        drain(urgent, filter, removed);
+        drain(bulk, filter, removed);
+        drain(background, filter, removed);
         removed.forEach(item -> keys.remove(item.key()));
         return removed;
     }
 
     int size() {
-        return urgent.size() + bulk.size() + patient.size();
+        return urgent.size() + bulk.size() + background.size();
     }
 
     private Deque<PendingSend> queueOf(FrameKey key) {
@@ -72,13 +72,13 @@ final class SendQueue {
             return urgent;
         }
         // State copies have the lowest priority, so that training continues during them.
-        return key.kind() == FrameKind.STATE ? patient : bulk;
+        return key.kind() == FrameKind.STATE ? background : bulk;
     }
 
-    private static void drain(Deque<PendingSend> queue, Predicate<PendingSend> which, List<PendingSend> removed) {
+    private static void drain(Deque<PendingSend> queue, Predicate<PendingSend> filter, List<PendingSend> removed) {
         for (Iterator<PendingSend> items = queue.iterator(); items.hasNext(); ) {
             PendingSend item = items.next();
-            if (which.test(item)) {
+            if (filter.test(item)) {
                 items.remove();
                 removed.add(item);
             }

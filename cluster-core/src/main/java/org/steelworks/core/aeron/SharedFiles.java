@@ -52,14 +52,14 @@ final class SharedFiles {
 
     private static void removeIfStale(Path file) throws IOException {
         Matcher name = NAME.matcher(file.getFileName().toString());
-        if (name.matches() && gone(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)))) {
+        if (name.matches() && isDead(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)))) {
             Files.deleteIfExists(file);
             LOG.info("removed the shared memory {}: its process is gone", file);
         }
     }
 
-    private static boolean gone(long pid, long start) throws IOException {
-        OptionalLong present = ProcessStart.of(pid);
-        return present.isEmpty() || present.getAsLong() != start;
+    private static boolean isDead(long pid, long start) throws IOException {
+        OptionalLong actualStart = ProcessStart.of(pid);
+        return actualStart.isEmpty() || actualStart.getAsLong() != start;
     }
 }

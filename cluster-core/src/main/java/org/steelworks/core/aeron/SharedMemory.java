@@ -30,7 +30,7 @@ import org.steelworks.core.tensor.CommonBuffer;
  * Allocates buffers that local peers can read. Each is a memory-mapped file in the node's folder. The data plane sends
  * such a peer only an item's location, and the peer reads it later with {@link SharedReader}.
  *
- * <p>A sender must call {@link #renew} before overwriting a buffer. As in a seqlock, this increments the file's version
+ * <p>A sender must call {@link #invalidate} before overwriting a buffer. As in a seqlock, this increments the file's version
  * (its edition), and a reader that sees a changed version discards what it read.
  *
  * <p>If shared memory is short, buffers are private and their contents are copied to peers. A file is deleted when its
@@ -40,7 +40,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SharedMemory.class);
     private static final VarHandle LONGS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final Cleaner CLEANER = Cleaner.create();
-    private static final int ZEROS = 1 << 16;
+    private static final int ZERO_CHUNK_BYTES = 1 << 16;
     /** Numbers the files of all instances in this process. */
     private static final AtomicInteger FILES = new AtomicInteger();
 
@@ -52,7 +52,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     private final NavigableMap<Long, Region> regions = new ConcurrentSkipListMap<>();
 
     private volatile boolean closed;
-    private volatile boolean told;
+    private volatile boolean fallbackLogged;
 
     /** @param mapped the mapping of the whole file, which lives as long as the buffer is referenced */
     private record Region(int file, long address, long bytes, WeakReference<MappedByteBuffer> mapped) {}
@@ -79,9 +79,9 @@ final class SharedMemory implements BufferSource, AutoCloseable {
             if (decision.share()) {
                 return share((int) bytes);
             }
-            tell(decision.reason());
+            logFallbackOnce(decision.reason());
         } catch (IOException e) {
-            tell(files.folder() + " cannot hold a buffer of " + bytes + " bytes: " + e);
+            logFallbackOnce(files.folder() + " cannot hold a buffer of " + bytes + " bytes: " + e);
         }
         return AlignedBuffers.allocate(bytes);
     }
@@ -91,13 +91,13 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         SharedSpaceRule.Decision decision = decide(bytes);
         if (!decision.share()) {
             LOG.info("{} is in this process's private memory: {}", name, decision.reason());
-            return CommonBuffer.alone(bytes, filler);
+            return CommonBuffer.allocatePrivate(bytes, filler);
         }
         try {
             return new CommonFiles(files.folder()).map(name, bytes, filler);
         } catch (OverlappingFileLockException e) {
             LOG.debug("{} is in use by another run of this process", name);
-            return CommonBuffer.alone(bytes, filler);
+            return CommonBuffer.allocatePrivate(bytes, filler);
         }
     }
 
@@ -112,7 +112,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     }
 
     @Override
-    public boolean hasRoom(long bytes) {
+    public boolean hasSharedCapacity(long bytes) {
         try {
             return decide(bytes).share();
         } catch (IOException e) {
@@ -136,7 +136,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         long address = BufferUtil.address(mapped) + SharedFiles.HEADER;
         Region region = new Region(number, address, bytes, new WeakReference<>(mapped));
         regions.put(address, region);
-        CLEANER.register(mapped, () -> giveBack(region));
+        CLEANER.register(mapped, () -> release(region));
         return mapped.slice(SharedFiles.HEADER, bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
@@ -145,23 +145,23 @@ final class SharedMemory implements BufferSource, AutoCloseable {
      * system were full.
      */
     static void fill(FileChannel channel, long bytes) throws IOException {
-        ByteBuffer zeros = ByteBuffer.allocateDirect(ZEROS);
-        for (long at = 0; at < bytes; at += zeros.limit()) {
-            zeros.clear().limit((int) Math.min(ZEROS, bytes - at));
+        ByteBuffer zeros = ByteBuffer.allocateDirect(ZERO_CHUNK_BYTES);
+        for (long fileOffset = 0; fileOffset < bytes; fileOffset += zeros.limit()) {
+            zeros.clear().limit((int) Math.min(ZERO_CHUNK_BYTES, bytes - fileOffset));
             while (zeros.hasRemaining()) {
                 channel.write(zeros);
             }
         }
     }
 
-    private void tell(String why) {
-        if (!told) {
-            told = true;
-            LOG.info("items are copied instead of shared between the workers of this machine: {}", why);
+    private void logFallbackOnce(String reason) {
+        if (!fallbackLogged) {
+            fallbackLogged = true;
+            LOG.info("items are copied instead of shared between the workers of this machine: {}", reason);
         }
     }
 
-    private void giveBack(Region region) {
+    private void release(Region region) {
         regions.remove(region.address, region);
         delete(region);
     }
@@ -179,7 +179,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     }
 
     @Override
-    public void renew(ByteBuffer buffer) {
+    public void invalidate(ByteBuffer buffer) {
         Region region = region(buffer, buffer.position(), buffer.remaining());
         if (region == null) {
             return;
@@ -198,8 +198,8 @@ final class SharedMemory implements BufferSource, AutoCloseable {
             return null;
         }
         long address = BufferUtil.address(buffer) + offset;
-        Map.Entry<Long, Region> below = regions.floorEntry(address);
-        return below == null || address + length > below.getKey() + below.getValue().bytes ? null : below.getValue();
+        Map.Entry<Long, Region> floor = regions.floorEntry(address);
+        return floor == null || address + length > floor.getKey() + floor.getValue().bytes ? null : floor.getValue();
     }
 
     /** Returns the location at which peers can read these bytes, or null if they are not in shared memory. */
@@ -210,8 +210,8 @@ final class SharedMemory implements BufferSource, AutoCloseable {
             // The bytes are not shared, or the mapping was freed and its addresses were reused.
             return null;
         }
-        long at = SharedFiles.HEADER + BufferUtil.address(payload) + offset - region.address;
-        return new PlaceFrame(pid, start, region.file, at, (long) LONGS.getVolatile(mapped, 0));
+        long fileOffset = SharedFiles.HEADER + BufferUtil.address(payload) + offset - region.address;
+        return new PlaceFrame(pid, start, region.file, fileOffset, (long) LONGS.getVolatile(mapped, 0));
     }
 
     /**

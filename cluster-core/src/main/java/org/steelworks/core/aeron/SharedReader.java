@@ -17,7 +17,7 @@ import org.steelworks.core.frame.PlaceFrame;
 
 /**
  * Reads items from the {@link SharedMemory} of other processes. A file is mapped on first use and stays mapped until
- * {@link #forget}, because every step reads the same locations, and mapping a bucket costs more than reading it.
+ * {@link #unmapAll}, because every step reads the same locations, and mapping a bucket costs more than reading it.
  * Thread-safe.
  */
 final class SharedReader {
@@ -35,18 +35,18 @@ final class SharedReader {
     }
 
     /** See {@link RemoteItem#open}. */
-    synchronized RemoteItem.View open(PlaceFrame place, int length) {
-        Source source = new Source(place.pid(), place.start(), place.file());
+    synchronized RemoteItem.View open(PlaceFrame location, int length) {
+        Source source = new Source(location.pid(), location.start(), location.file());
         try {
             MappedFile file = mapped.get(source);
             if (file == null) {
                 file = map(source);
                 mapped.put(source, file);
             }
-            return file.item(place, length);
+            return file.item(location, length);
         } catch (IOException e) {
             // The sender died or freed the memory. Treat the item as lost in transit.
-            LOG.debug("{} cannot be read: {}", place, e.toString());
+            LOG.debug("{} cannot be read: {}", location, e.toString());
             return null;
         }
     }
@@ -59,16 +59,16 @@ final class SharedReader {
     }
 
     /**
-     * Copies an item to the remaining bytes of {@code into}, without changing its position.
+     * Copies an item to the remaining bytes of {@code destination}, without changing its position.
      *
      * @return whether the item was still valid after the copy; if false, the copied bytes are garbage
      */
-    boolean copy(PlaceFrame place, ByteBuffer into) {
-        try (RemoteItem.View item = open(place, into.remaining())) {
+    boolean copy(PlaceFrame location, ByteBuffer destination) {
+        try (RemoteItem.View item = open(location, destination.remaining())) {
             if (item == null) {
                 return false;
             }
-            into.put(into.position(), item.bytes(), 0, into.remaining());
+            destination.put(destination.position(), item.bytes(), 0, destination.remaining());
             return item.intact();
         }
     }
@@ -77,7 +77,7 @@ final class SharedReader {
      * Unmaps each file as soon as it has no readers. Called when membership changes, since some files may belong to
      * dead peers.
      */
-    synchronized void forget() {
+    synchronized void unmapAll() {
         mapped.values().forEach(MappedFile::drop);
         mapped.clear();
     }
@@ -92,13 +92,13 @@ final class SharedReader {
             this.bytes = bytes;
         }
 
-        RemoteItem.View item(PlaceFrame place, int length) throws IOException {
-            if (place.offset() > bytes.capacity() - length) {
+        RemoteItem.View item(PlaceFrame location, int length) throws IOException {
+            if (location.offset() > bytes.capacity() - length) {
                 throw new IOException("its file has " + bytes.capacity() + " bytes, but the item has " + length
-                        + " bytes at offset " + place.offset());
+                        + " bytes at offset " + location.offset());
             }
             readers++;
-            return new MappedItem(this, bytes.slice((int) place.offset(), length), place.edition());
+            return new MappedItem(this, bytes.slice((int) location.offset(), length), location.edition());
         }
 
         void drop() {

@@ -6,7 +6,7 @@ final class SharedSpaceRule {
      * Free space must be this multiple of the buffer size. The margin is for the logs of joining workers, and for other
      * processes that allocate concurrently.
      */
-    private static final int TIMES = 4;
+    private static final int HEADROOM_FACTOR = 4;
 
     private static final long MIB = 1L << 20;
 
@@ -24,10 +24,10 @@ final class SharedSpaceRule {
         if (!sharing) {
             return new Decision(false, "steel.aeron.share-memory is off");
         }
-        if (free / TIMES < bytes) {
+        if (free / HEADROOM_FACTOR < bytes) {
             return new Decision(
                     false,
-                    free / MIB + " MiB are free, less than " + TIMES + " buffers of " + bytes / MIB
+                    free / MIB + " MiB are free, less than " + HEADROOM_FACTOR + " buffers of " + bytes / MIB
                             + " MiB: enlarge the folder of steel.aeron.folder (containers: --shm-size)");
         }
         return new Decision(true, free / MIB + " MiB are free for a buffer of " + bytes / MIB + " MiB");

@@ -9,20 +9,20 @@ import org.agrona.concurrent.status.CountersReader;
  * refused incoming stream to clients, so this checks its error counter and the free space. Not thread-safe.
  */
 final class SpaceWatch {
-    private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long MIB = 1L << 20;
 
     private final DataPlaneContext context;
     private final CountersReader counters;
     private long errors;
-    private long lookedNs;
+    private long lastCheckNs;
     private String shortage = "";
 
     SpaceWatch(DataPlaneContext context, CountersReader counters) {
         this.context = context;
         this.counters = counters;
         this.errors = errors();
-        this.lookedNs = context.nanoClock().nanoTime();
+        this.lastCheckNs = context.nanoClock().nanoTime();
     }
 
     private long errors() {
@@ -35,19 +35,19 @@ final class SpaceWatch {
      */
     String shortage() {
         long nowNs = context.nanoClock().nanoTime();
-        if (nowNs - lookedNs < EVERY_NS) {
+        if (nowNs - lastCheckNs < CHECK_INTERVAL_NS) {
             return shortage;
         }
-        lookedNs = nowNs;
-        long before = errors;
+        lastCheckNs = nowNs;
+        long previousErrors = errors;
         errors = errors();
-        if (errors > before || !shortage.isEmpty()) {
+        if (errors > previousErrors || !shortage.isEmpty()) {
             long free = context.driverFolder().toFile().getUsableSpace();
-            long stream = StreamPlan.largestLogBytes(context.settings());
-            shortage = free > stream
+            long streamBytes = StreamPlan.largestLogBytes(context.settings());
+            shortage = free > streamBytes
                     ? ""
                     : context.settings().folder() + " of " + context.inbox().machine() + " is full (" + free / MIB
-                            + " MiB free, and each further stream needs " + (stream + MIB - 1) / MIB
+                            + " MiB free, and each further stream needs " + (streamBytes + MIB - 1) / MIB
                             + " MiB): enlarge it (containers: --shm-size), or lower steel.aeron.ipc-term and udp-term"
                             + " or the number of workers";
         }

@@ -31,20 +31,20 @@ public final class StreamPlan {
     record Route(String channel, int stream, boolean shared, String reason) {}
 
     /** @throws IllegalArgumentException if the peer is on another machine and has no address */
-    static Route route(Endpoint own, Endpoint peer, AeronSettings settings) {
-        boolean sameMachine = own.machine().equals(peer.machine());
+    static Route route(Endpoint local, Endpoint peer, AeronSettings settings) {
+        boolean sameMachine = local.machine().equals(peer.machine());
         if (sameMachine && !settings.forceUdp()) {
             String channel = "aeron:ipc?term-length=" + settings.ipcTermBytes() + "|mtu=" + settings.ipcMtuBytes();
-            return new Route(channel, peer.stream(), true, "both are on machine " + own.machine());
+            return new Route(channel, peer.stream(), true, "both are on machine " + local.machine());
         }
         if (peer.udp().isEmpty()) {
             throw new IllegalArgumentException("stream " + peer.stream() + " on machine " + peer.machine()
-                    + " cannot be reached from machine " + own.machine() + ": it has no udp address");
+                    + " cannot be reached from machine " + local.machine() + ": it has no udp address");
         }
         String channel = udp(peer, settings.udpTermBytes(), settings.udpMtuBytes());
         String reason = sameMachine
                 ? "steel.aeron.force-udp is on"
-                : "machine " + peer.machine() + " is not machine " + own.machine();
+                : "machine " + peer.machine() + " is not machine " + local.machine();
         return new Route(channel, peer.stream(), false, reason);
     }
 
@@ -92,10 +92,10 @@ public final class StreamPlan {
                 ? 2 * pairs * TERMS_PER_LOG * settings.udpTermBytes()
                 : pairs * TERMS_PER_LOG * settings.ipcTermBytes();
         long largeLog = (long) TERMS_PER_LOG * settings.udpTermBytes();
-        long crossing = 2L * local * remote;
+        long crossMachineStreams = 2L * local * remote;
         // the feed is either here and sends to the remote workers, or elsewhere and sends to the local ones
-        long feeding = remote == 0 ? 0 : Math.max(local, remote);
-        long large = settings.tcp() ? feeding : crossing;
-        return DRIVER_BYTES + sameMachine + crossing * SMALL_LOG_BYTES + large * largeLog;
+        long feedStreams = remote == 0 ? 0 : Math.max(local, remote);
+        long largeStreams = settings.tcp() ? feedStreams : crossMachineStreams;
+        return DRIVER_BYTES + sameMachine + crossMachineStreams * SMALL_LOG_BYTES + largeStreams * largeLog;
     }
 }

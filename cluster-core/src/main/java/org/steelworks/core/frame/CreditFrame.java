@@ -41,7 +41,7 @@ public record CreditFrame(LeafRange leaves, long firstStep, long endStep) {
     /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
     public static Optional<CreditFrame> decode(ByteBuffer bytes) {
         PayloadBytes payload = PayloadBytes.of(bytes);
-        if (!payload.announces(CreditDecoder.SCHEMA_ID, CreditDecoder.TEMPLATE_ID, CreditDecoder.BLOCK_LENGTH)
+        if (!payload.hasHeader(CreditDecoder.SCHEMA_ID, CreditDecoder.TEMPLATE_ID, CreditDecoder.BLOCK_LENGTH)
                 || !payload.endsAt(LENGTH)) {
             return Optional.empty();
         }

@@ -72,7 +72,7 @@ public final class FrameAssembly {
         }
     }
 
-    public void forget(FrameKey key) {
+    public void remove(FrameKey key) {
         items.remove(key);
         if (last != null && last.key().equals(key)) {
             last = null;
@@ -80,15 +80,15 @@ public final class FrameAssembly {
     }
 
     /** Removes and returns the matching items. */
-    public List<PartialItem> forgetAll(Predicate<FrameKey> which) {
-        List<PartialItem> forgotten = new ArrayList<>();
+    public List<PartialItem> removeAll(Predicate<FrameKey> filter) {
+        List<PartialItem> removed = new ArrayList<>();
         for (PartialItem item : List.copyOf(items.values())) {
-            if (which.test(item.key())) {
-                forgotten.add(item);
-                forget(item.key());
+            if (filter.test(item.key())) {
+                removed.add(item);
+                remove(item.key());
             }
         }
-        return forgotten;
+        return removed;
     }
 
     public int size() {

@@ -17,25 +17,25 @@ public final class FrameDecoder {
     private long totalLength;
     private long payloadOffset;
     private int chunkLength;
-    private boolean place;
+    private boolean isLocation;
 
     /** Decodes a frame, and returns {@link FrameRefusal#NONE} if it is valid. */
     public FrameRefusal decode(DirectBuffer buffer, int offset, int length) {
-        FrameRefusal refusal = header(buffer, offset, length);
+        FrameRefusal refusal = checkHeader(buffer, offset, length);
         if (refusal != FrameRefusal.NONE) {
             return refusal;
         }
-        long found = checksum.of(buffer, offset, length, FrameEncoder.CHECKSUM_OFFSET, FrameEncoder.CHECKSUM_END);
-        if (found != frame.checksum()) {
+        long actualChecksum = checksum.of(buffer, offset, length, FrameEncoder.CHECKSUM_OFFSET, FrameEncoder.CHECKSUM_END);
+        if (actualChecksum != frame.checksum()) {
             return FrameRefusal.CHECKSUM;
         }
         FrameKind kind = FrameKind.ofCode(frame.kindRaw());
         short form = frame.formRaw();
-        place = form == Form.PLACE.value();
-        if (kind == null || (!place && form != Form.BYTES.value())) {
+        isLocation = form == Form.PLACE.value();
+        if (kind == null || (!isLocation && form != Form.BYTES.value())) {
             return FrameRefusal.KIND;
         }
-        if (!bounds(kind, length)) {
+        if (!checkBounds(kind, length)) {
             return FrameRefusal.BOUNDS;
         }
         if (key == null || !sameKey(kind)) {
@@ -75,10 +75,10 @@ public final class FrameDecoder {
 
     /** Whether the chunk is a {@link PlaceFrame} instead of item data. */
     public boolean isPlace() {
-        return place;
+        return isLocation;
     }
 
-    private FrameRefusal header(DirectBuffer buffer, int offset, int length) {
+    private FrameRefusal checkHeader(DirectBuffer buffer, int offset, int length) {
         if (length < FrameEncoder.HEADER_LENGTH) {
             return FrameRefusal.SHORT;
         }
@@ -95,17 +95,17 @@ public final class FrameDecoder {
         return FrameRefusal.NONE;
     }
 
-    private boolean bounds(FrameKind kind, int length) {
+    private boolean checkBounds(FrameKind kind, int length) {
         totalLength = frame.totalLength();
         payloadOffset = frame.payloadOffset();
         chunkLength = frame.chunkLength();
         if (chunkLength != length - FrameEncoder.HEADER_LENGTH
                 || payloadOffset < 0
                 || totalLength < 0
-                || totalLength > kind.longest()) {
+                || totalLength > kind.maxLength()) {
             return false;
         }
-        if (place) {
+        if (isLocation) {
             return payloadOffset == 0 && chunkLength == PlaceFrame.LENGTH;
         }
         return payloadOffset <= totalLength - chunkLength && (chunkLength > 0 || totalLength == 0);

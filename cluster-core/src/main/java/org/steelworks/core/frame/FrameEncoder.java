@@ -55,7 +55,7 @@ public final class FrameEncoder {
      * @param buffer holds an encoded {@link PlaceFrame} at {@code offset + HEADER_LENGTH}
      * @param totalLength the item's size in bytes
      */
-    public void encodePlace(MutableDirectBuffer buffer, int offset, FrameKey key, long totalLength) {
+    public void encodeLocation(MutableDirectBuffer buffer, int offset, FrameKey key, long totalLength) {
         encode(buffer, offset, key, Form.PLACE, totalLength, 0, PlaceFrame.LENGTH);
     }
 

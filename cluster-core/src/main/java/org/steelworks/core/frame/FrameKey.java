@@ -66,7 +66,7 @@ public record FrameKey(
     }
 
     /** Returns this key without its sender. Two peers may send the same bulk item to the same destination buffer. */
-    public FrameKey fromAnybody() {
+    public FrameKey withoutSender() {
         return new FrameKey(kind, runTag, generation, step, NONE, bucket, nodeLevel, nodeIndex, leaf);
     }
 

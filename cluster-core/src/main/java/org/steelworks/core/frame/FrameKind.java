@@ -25,16 +25,16 @@ public enum FrameKind {
 
     private final Kind wire;
     private final boolean urgent;
-    private final int longest;
+    private final int maxLength;
 
     FrameKind(Kind wire, boolean urgent) {
         this(wire, urgent, Integer.MAX_VALUE);
     }
 
-    FrameKind(Kind wire, boolean urgent, int longest) {
+    FrameKind(Kind wire, boolean urgent, int maxLength) {
         this.wire = wire;
         this.urgent = urgent;
-        this.longest = longest;
+        this.maxLength = maxLength;
     }
 
     /** Whether this is a small, latency-sensitive kind, sent ahead of bulk items to the same peer. */
@@ -53,8 +53,8 @@ public enum FrameKind {
     }
 
     /** Returns the maximum item size in bytes. For bulk items, the receiver checks the exact size. */
-    int longest() {
-        return longest;
+    int maxLength() {
+        return maxLength;
     }
 
     Kind wire() {

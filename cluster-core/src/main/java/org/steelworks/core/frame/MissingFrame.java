@@ -60,7 +60,7 @@ public record MissingFrame(List<FrameKey> items) {
     public static Optional<MissingFrame> decode(ByteBuffer bytes) {
         PayloadBytes payload = PayloadBytes.of(bytes);
         int block = MessageHeaderDecoder.ENCODED_LENGTH + MissingDecoder.BLOCK_LENGTH;
-        if (!payload.announces(MissingDecoder.SCHEMA_ID, MissingDecoder.TEMPLATE_ID, MissingDecoder.BLOCK_LENGTH)
+        if (!payload.hasHeader(MissingDecoder.SCHEMA_ID, MissingDecoder.TEMPLATE_ID, MissingDecoder.BLOCK_LENGTH)
                 || !payload.endsAt(payload.groupEnd(block, MissingDecoder.ItemsDecoder.sbeBlockLength()))) {
             return Optional.empty();
         }

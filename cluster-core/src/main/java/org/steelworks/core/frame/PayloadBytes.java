@@ -29,7 +29,7 @@ final class PayloadBytes {
     }
 
     /** Whether the payload starts with this template's header and a complete fixed-size block. */
-    boolean announces(int schemaId, int templateId, int blockLength) {
+    boolean hasHeader(int schemaId, int templateId, int blockLength) {
         if (length < MessageHeaderDecoder.ENCODED_LENGTH + blockLength) {
             return false;
         }
@@ -41,15 +41,15 @@ final class PayloadBytes {
     }
 
     /**
-     * Returns the end offset of the group that starts at {@code at} and has entries of {@code blockLength} bytes, or -1
+     * Returns the end offset of the group that starts at {@code offset} and has entries of {@code blockLength} bytes, or -1
      * if it is malformed.
      */
-    int groupEnd(int at, int blockLength) {
-        int entries = at + GroupSizeEncodingDecoder.ENCODED_LENGTH;
-        if (at < 0 || entries > length) {
+    int groupEnd(int offset, int blockLength) {
+        int entries = offset + GroupSizeEncodingDecoder.ENCODED_LENGTH;
+        if (offset < 0 || entries > length) {
             return -1;
         }
-        GroupSizeEncodingDecoder size = new GroupSizeEncodingDecoder().wrap(buffer, at);
+        GroupSizeEncodingDecoder size = new GroupSizeEncodingDecoder().wrap(buffer, offset);
         int end = entries + size.numInGroup() * blockLength;
         return size.blockLength() != blockLength || size.numInGroup() > MAX_GROUP || end > length ? -1 : end;
     }
@@ -59,9 +59,9 @@ final class PayloadBytes {
     }
 
     /** @throws IllegalArgumentException if a group of {@code entries} cannot be written */
-    static void requireGroup(String what, int entries) {
+    static void requireGroup(String label, int entries) {
         if (entries > MAX_GROUP) {
-            throw new IllegalArgumentException(entries + " " + what + " in one payload, at most " + MAX_GROUP + " fit");
+            throw new IllegalArgumentException(entries + " " + label + " in one payload, at most " + MAX_GROUP + " fit");
         }
     }
 }

@@ -44,15 +44,15 @@ public record PlaceFrame(long pid, long start, int file, long offset, long editi
     /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
     public static Optional<PlaceFrame> decode(ByteBuffer bytes) {
         PayloadBytes payload = PayloadBytes.of(bytes);
-        if (!payload.announces(PlaceDecoder.SCHEMA_ID, PlaceDecoder.TEMPLATE_ID, PlaceDecoder.BLOCK_LENGTH)
+        if (!payload.hasHeader(PlaceDecoder.SCHEMA_ID, PlaceDecoder.TEMPLATE_ID, PlaceDecoder.BLOCK_LENGTH)
                 || !payload.endsAt(LENGTH)) {
             return Optional.empty();
         }
-        PlaceDecoder place = new PlaceDecoder().wrapAndApplyHeader(payload.buffer(), 0, new MessageHeaderDecoder());
-        if (place.pid() < 0 || place.start() < 0 || place.file() < 0 || place.firstByte() < 0) {
+        PlaceDecoder decoder = new PlaceDecoder().wrapAndApplyHeader(payload.buffer(), 0, new MessageHeaderDecoder());
+        if (decoder.pid() < 0 || decoder.start() < 0 || decoder.file() < 0 || decoder.firstByte() < 0) {
             return Optional.empty();
         }
         return Optional.of(
-                new PlaceFrame(place.pid(), place.start(), place.file(), place.firstByte(), place.edition()));
+                new PlaceFrame(decoder.pid(), decoder.start(), decoder.file(), decoder.firstByte(), decoder.edition()));
     }
 }

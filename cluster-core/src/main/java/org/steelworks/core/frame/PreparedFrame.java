@@ -114,7 +114,7 @@ public record PreparedFrame(
     /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
     public static Optional<PreparedFrame> decode(ByteBuffer bytes) {
         PayloadBytes payload = PayloadBytes.of(bytes);
-        if (!payload.announces(PreparedDecoder.SCHEMA_ID, PreparedDecoder.TEMPLATE_ID, PreparedDecoder.BLOCK_LENGTH)) {
+        if (!payload.hasHeader(PreparedDecoder.SCHEMA_ID, PreparedDecoder.TEMPLATE_ID, PreparedDecoder.BLOCK_LENGTH)) {
             return Optional.empty();
         }
         int block = MessageHeaderDecoder.ENCODED_LENGTH + PreparedDecoder.BLOCK_LENGTH;

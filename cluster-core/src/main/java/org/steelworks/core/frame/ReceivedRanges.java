@@ -22,8 +22,8 @@ final class ReceivedRanges {
 
     /** Whether every byte of {@code [start, end)} has arrived. */
     boolean contains(long start, long end) {
-        int at = last(start);
-        return start == end || (at >= 0 && to[at] >= end);
+        int index = floorIndex(start);
+        return start == end || (index >= 0 && to[index] >= end);
     }
 
     /** Adds {@code [start, end)}. Returns false without any change if there are too many ranges. */
@@ -31,39 +31,39 @@ final class ReceivedRanges {
         if (start >= end) {
             return true;
         }
-        int first = last(start);
+        int first = floorIndex(start);
         if (first < 0 || to[first] < start) {
             first++;
         }
-        int beyond = first;
+        int mergeEnd = first;
         long mergedFrom = start;
         long mergedTo = end;
         long replaced = 0;
-        while (beyond < count && from[beyond] <= end) {
-            mergedFrom = Math.min(mergedFrom, from[beyond]);
-            mergedTo = Math.max(mergedTo, to[beyond]);
-            replaced += to[beyond] - from[beyond];
-            beyond++;
+        while (mergeEnd < count && from[mergeEnd] <= end) {
+            mergedFrom = Math.min(mergedFrom, from[mergeEnd]);
+            mergedTo = Math.max(mergedTo, to[mergeEnd]);
+            replaced += to[mergeEnd] - from[mergeEnd];
+            mergeEnd++;
         }
-        if (beyond == first && !makeRoom()) {
+        if (mergeEnd == first && !ensureCapacity()) {
             return false;
         }
-        System.arraycopy(from, beyond, from, first + 1, count - beyond);
-        System.arraycopy(to, beyond, to, first + 1, count - beyond);
+        System.arraycopy(from, mergeEnd, from, first + 1, count - mergeEnd);
+        System.arraycopy(to, mergeEnd, to, first + 1, count - mergeEnd);
         from[first] = mergedFrom;
         to[first] = mergedTo;
-        count += first + 1 - beyond;
+        count += first + 1 - mergeEnd;
         bytes += mergedTo - mergedFrom - replaced;
         return true;
     }
 
     /** Index of the last range that starts at or before {@code start}, -1 if none does. */
-    private int last(long start) {
-        int at = Arrays.binarySearch(from, 0, count, start);
-        return at >= 0 ? at : -at - 2;
+    private int floorIndex(long start) {
+        int index = Arrays.binarySearch(from, 0, count, start);
+        return index >= 0 ? index : -index - 2;
     }
 
-    private boolean makeRoom() {
+    private boolean ensureCapacity() {
         if (count == MAX_RANGES) {
             return false;
         }

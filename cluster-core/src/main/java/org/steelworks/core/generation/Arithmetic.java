@@ -32,9 +32,9 @@ public enum Arithmetic {
      * fingerprints will differ.
      */
     public static Arithmetic of(Fingerprint fingerprint) {
-        String named = fingerprint.items().getOrDefault(ITEM, V1.number());
+        String recorded = fingerprint.items().getOrDefault(ITEM, V1.number());
         return Arrays.stream(values())
-                .filter(version -> version.number().equals(named))
+                .filter(version -> version.number().equals(recorded))
                 .findFirst()
                 .orElse(NEWEST);
     }
@@ -102,7 +102,7 @@ public enum Arithmetic {
     }
 
     /** Records this version in a fingerprint's items. */
-    public void nameIn(Map<String, String> items) {
+    public void recordIn(Map<String, String> items) {
         if (this == V1) {
             items.remove(ITEM);
         } else {

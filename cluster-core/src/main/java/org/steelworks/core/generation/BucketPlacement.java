@@ -26,18 +26,18 @@ final class BucketPlacement {
 
     private final int[] sizes;
     private final Machines machines;
-    private final int wanted;
-    private final List<BitSet> has;
+    private final int replicas;
+    private final List<BitSet> held;
     private final List<BitSet> placed = new ArrayList<>();
     private final int[] copies;
     private final int[][] copiesByMachine;
     /** Per bucket, how many more copies may go to a machine that already has one. */
-    private final int[] doublesLeft;
+    private final int[] colocationsLeft;
 
     private final long[] load;
     private final NavigableSet<Integer> byLoad;
 
-    private BucketPlacement(int[] elements, Machines machines, int wanted, List<BitSet> has) {
+    private BucketPlacement(int[] elements, Machines machines, int replicas, List<BitSet> held) {
         this.order = IntStream.range(0, elements.length)
                 .boxed()
                 .sorted(Comparator.<Integer>comparingInt(b -> -elements[b])
@@ -46,13 +46,13 @@ final class BucketPlacement {
                 .toArray();
         this.sizes = Arrays.stream(order).map(b -> elements[b]).toArray();
         this.machines = machines;
-        this.wanted = wanted;
-        this.has = has.stream().map(this::toPositions).toList();
+        this.replicas = replicas;
+        this.held = held.stream().map(this::toPositions).toList();
         this.copies = new int[order.length];
         this.copiesByMachine = new int[order.length][machines.count()];
-        this.doublesLeft = new int[order.length];
-        Arrays.fill(doublesLeft, Math.max(0, wanted - machines.count()));
-        this.load = new long[machines.allMembers()];
+        this.colocationsLeft = new int[order.length];
+        Arrays.fill(colocationsLeft, Math.max(0, replicas - machines.count()));
+        this.load = new long[machines.memberCount()];
         this.byLoad =
                 new TreeSet<>(Comparator.<Integer>comparingLong(m -> load[m]).thenComparingInt(m -> m));
         for (int member = 0; member < load.length; member++) {
@@ -62,26 +62,26 @@ final class BucketPlacement {
     }
 
     /** The buckets of each member. See {@link HolderPlan#of} for the parameters. */
-    static List<BitSet> of(int[] elements, Machines machines, int replicas, List<BitSet> has, List<BitSet> previous) {
-        if (replicas >= machines.allMembers()) {
+    static List<BitSet> of(int[] elements, Machines machines, int replicas, List<BitSet> held, List<BitSet> previous) {
+        if (replicas >= machines.memberCount()) {
             BitSet all = new BitSet();
             all.set(0, elements.length);
-            return has.stream().map(member -> (BitSet) all.clone()).toList();
+            return held.stream().map(member -> (BitSet) all.clone()).toList();
         }
-        BucketPlacement placement = new BucketPlacement(elements, machines, replicas, has);
+        BucketPlacement placement = new BucketPlacement(elements, machines, replicas, held);
         placement.place(previous.stream().map(placement::toPositions).toList());
         return placement.placed.stream().map(placement::toBuckets).toList();
     }
 
     private void place(List<BitSet> previous) {
         fill((member, bucket) ->
-                has.get(member).get(bucket) && previous.get(member).get(bucket));
-        fill((member, bucket) -> has.get(member).get(bucket));
+                held.get(member).get(bucket) && previous.get(member).get(bucket));
+        fill((member, bucket) -> held.get(member).get(bucket));
         fill((member, bucket) -> true);
         // This terminates, because each move lowers the sum of the squared loads.
         boolean moved = true;
         while (moved) {
-            moved = relieveFullest();
+            moved = rebalance();
         }
     }
 
@@ -92,29 +92,29 @@ final class BucketPlacement {
     /** Assigns missing replicas to the least loaded candidates. */
     private void fill(Candidates candidates) {
         for (int bucket = 0; bucket < order.length; bucket++) {
-            if (copies[bucket] == wanted) {
+            if (copies[bucket] == replicas) {
                 continue;
             }
             for (int member : List.copyOf(byLoad)) {
-                if (copies[bucket] < wanted
+                if (copies[bucket] < replicas
                         && candidates.include(member, bucket)
                         && !placed.get(member).get(bucket)
-                        && hasRoom(member, bucket)) {
+                        && machineAllowsCopy(member, bucket)) {
                     add(member, bucket);
                 }
             }
         }
     }
 
-    private boolean hasRoom(int member, int bucket) {
-        return copiesByMachine[bucket][machines.of(member)] == 0 || doublesLeft[bucket] > 0;
+    private boolean machineAllowsCopy(int member, int bucket) {
+        return copiesByMachine[bucket][machines.of(member)] == 0 || colocationsLeft[bucket] > 0;
     }
 
     /**
      * Repeatedly moves a replica from the most loaded member, skipping members for which a move has failed. Returns
      * whether any moved.
      */
-    private boolean relieveFullest() {
+    private boolean rebalance() {
         BitSet stuck = new BitSet();
         boolean moved = false;
         while (stuck.cardinality() < load.length) {
@@ -122,7 +122,7 @@ final class BucketPlacement {
                     .filter(member -> !stuck.get(member))
                     .findFirst()
                     .orElseThrow();
-            if (relieve(from)) {
+            if (moveOneFrom(from)) {
                 moved = true;
             } else {
                 stuck.set(from);
@@ -131,7 +131,7 @@ final class BucketPlacement {
         return moved;
     }
 
-    private boolean relieve(int from) {
+    private boolean moveOneFrom(int from) {
         for (int to = byLoad.first(); load[from] > TOLERANCE * load[to]; to = byLoad.higher(to)) {
             int bucket = cheapestMove(from, to);
             if (bucket >= 0) {
@@ -149,18 +149,18 @@ final class BucketPlacement {
      */
     private int cheapestMove(int from, int to) {
         BitSet free = (BitSet) placed.get(from).clone();
-        BitSet costly = (BitSet) has.get(from).clone();
-        costly.andNot(has.get(to));
+        BitSet costly = (BitSet) held.get(from).clone();
+        costly.andNot(held.get(to));
         free.andNot(costly);
         int bucket = firstMovable(free, from, to);
         return bucket >= 0 ? bucket : firstMovable(placed.get(from), from, to);
     }
 
     private int firstMovable(BitSet buckets, int from, int to) {
-        int home = machines.of(from);
+        int sourceMachine = machines.of(from);
         for (int bucket = buckets.nextSetBit(0); bucket >= 0; bucket = buckets.nextSetBit(bucket + 1)) {
-            boolean staysApart = home == machines.of(to) || copiesByMachine[bucket][home] > 1 || hasRoom(to, bucket);
-            if (staysApart
+            boolean keepsSpread = sourceMachine == machines.of(to) || copiesByMachine[bucket][sourceMachine] > 1 || machineAllowsCopy(to, bucket);
+            if (keepsSpread
                     && load[to] + sizes[bucket] < load[from]
                     && !placed.get(to).get(bucket)) {
                 return bucket;
@@ -171,7 +171,7 @@ final class BucketPlacement {
 
     private void add(int member, int bucket) {
         if (copiesByMachine[bucket][machines.of(member)]++ > 0) {
-            doublesLeft[bucket]--;
+            colocationsLeft[bucket]--;
         }
         copies[bucket]++;
         placed.get(member).set(bucket);
@@ -180,7 +180,7 @@ final class BucketPlacement {
 
     private void remove(int member, int bucket) {
         if (--copiesByMachine[bucket][machines.of(member)] > 0) {
-            doublesLeft[bucket]++;
+            colocationsLeft[bucket]++;
         }
         copies[bucket]--;
         placed.get(member).clear(bucket);
@@ -195,13 +195,13 @@ final class BucketPlacement {
 
     private BitSet toPositions(BitSet buckets) {
         BitSet positions = new BitSet();
-        IntStream.range(0, order.length).filter(at -> buckets.get(order[at])).forEach(positions::set);
+        IntStream.range(0, order.length).filter(position -> buckets.get(order[position])).forEach(positions::set);
         return positions;
     }
 
     private BitSet toBuckets(BitSet positions) {
         BitSet buckets = new BitSet();
-        positions.stream().forEach(at -> buckets.set(order[at]));
+        positions.stream().forEach(position -> buckets.set(order[position]));
         return buckets;
     }
 }

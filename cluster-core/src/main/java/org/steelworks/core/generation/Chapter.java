@@ -21,11 +21,11 @@ public record Chapter(long number, long step, Fingerprint fingerprint, String di
         return new Chapter(1, 0, fingerprint, "");
     }
 
-    /** Returns the next chapter, which starts after step {@code opening} with a different fingerprint. */
-    public Chapter next(long opening, Fingerprint other) {
-        String what = fingerprint == null
+    /** Returns the next chapter, which starts after step {@code baseStep} with a different fingerprint. */
+    public Chapter next(long baseStep, Fingerprint newFingerprint) {
+        String differences = fingerprint == null
                 ? "the fingerprint before it is not known"
-                : String.join("; ", fingerprint.changes(other));
-        return new Chapter(number + 1, opening, other, what);
+                : String.join("; ", fingerprint.changes(newFingerprint));
+        return new Chapter(number + 1, baseStep, newFingerprint, differences);
     }
 }

@@ -42,7 +42,7 @@ public record Decision(
      * Returns the more complete of two reports of one step. Only a member that has decided the next step has the
      * weights digest and validation loss.
      */
-    public static Decision fuller(Decision a, Decision b) {
+    public static Decision moreComplete(Decision a, Decision b) {
         return a.weightsDigest != null || a.validationLoss != null ? a : b;
     }
 

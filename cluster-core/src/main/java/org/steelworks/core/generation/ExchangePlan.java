@@ -32,7 +32,7 @@ public final class ExchangePlan {
     public record Sum(LeafTree.Node node, List<Root> parts) {}
 
     /** One machine's leaves, both as its members' roots and merged into the fewest subtrees. */
-    private record Share(List<Root> roots, List<Sum> together) {
+    private record Share(List<Root> roots, List<Sum> merged) {
         static Share of(Generation generation, LeafTree tree, int[] members) {
             List<Root> roots = new ArrayList<>();
             List<LeafRange> ranges = new ArrayList<>();
@@ -41,10 +41,10 @@ public final class ExchangePlan {
                 ranges.add(range);
                 tree.roots(range).forEach(node -> roots.add(new Root(node, member)));
             }
-            List<Sum> together = new ArrayList<>();
-            for (LeafRange run : joined(ranges)) {
+            List<Sum> merged = new ArrayList<>();
+            for (LeafRange run : mergeAdjacent(ranges)) {
                 for (LeafTree.Node node : tree.roots(run)) {
-                    together.add(new Sum(
+                    merged.add(new Sum(
                             node,
                             roots.stream()
                                     .filter(root ->
@@ -52,13 +52,13 @@ public final class ExchangePlan {
                                     .toList()));
                 }
             }
-            return new Share(List.copyOf(roots), List.copyOf(together));
+            return new Share(List.copyOf(roots), List.copyOf(merged));
         }
 
-        private static List<LeafRange> joined(List<LeafRange> ranges) {
+        private static List<LeafRange> mergeAdjacent(List<LeafRange> ranges) {
             List<LeafRange> runs = new ArrayList<>();
             for (LeafRange range : ranges.stream()
-                    .filter(one -> one.size() > 0)
+                    .filter(candidate -> candidate.size() > 0)
                     .sorted(Comparator.comparingInt(LeafRange::from))
                     .toList()) {
                 int last = runs.size() - 1;
@@ -71,8 +71,8 @@ public final class ExchangePlan {
             return runs;
         }
 
-        boolean leaves(LeafTree.Node node) {
-            return together.stream().anyMatch(sum -> sum.node.equals(node));
+        boolean sendsDirectly(LeafTree.Node node) {
+            return merged.stream().anyMatch(sum -> sum.node.equals(node));
         }
     }
 
@@ -127,8 +127,8 @@ public final class ExchangePlan {
     public int receiver(int member, int bucket, LeafTree.Node node) {
         int primary = generation.primary(bucket);
         int machine = machines.of(member);
-        boolean leaves = machine == machines.of(primary) || shares.get(machine).leaves(node);
-        return leaves ? primary : relay(machine, bucket);
+        boolean sendsDirectly = machine == machines.of(primary) || shares.get(machine).sendsDirectly(node);
+        return sendsDirectly ? primary : relay(machine, bucket);
     }
 
     /** Returns the roots that a bucket's primary sums, including its own. Together they cover every leaf once. */
@@ -137,11 +137,11 @@ public final class ExchangePlan {
     }
 
     private List<Root> gather(int bucket) {
-        int home = machines.of(generation.primary(bucket));
-        List<Root> roots = new ArrayList<>(shares.get(home).roots);
+        int primaryMachine = machines.of(generation.primary(bucket));
+        List<Root> roots = new ArrayList<>(shares.get(primaryMachine).roots);
         for (int machine = 0; machine < machines.count(); machine++) {
-            if (machine != home) {
-                for (Sum sum : shares.get(machine).together) {
+            if (machine != primaryMachine) {
+                for (Sum sum : shares.get(machine).merged) {
                     roots.add(sum.parts.size() == 1 ? sum.parts.get(0) : new Root(sum.node, relay(machine, bucket)));
                 }
             }
@@ -155,7 +155,7 @@ public final class ExchangePlan {
         if (machine == machines.of(generation.primary(bucket)) || relay(machine, bucket) != member) {
             return List.of();
         }
-        return shares.get(machine).together.stream()
+        return shares.get(machine).merged.stream()
                 .filter(sum -> sum.parts.size() > 1)
                 .toList();
     }
@@ -164,23 +164,23 @@ public final class ExchangePlan {
      * Returns the sender of a bucket to this member. A holder receives the reduced gradient, and other members receive
      * the weights.
      */
-    public int comesFrom(int member, int bucket) {
+    public int sender(int member, int bucket) {
         int relay = relay(machines.of(member), bucket);
         return relay == member ? generation.primary(bucket) : relay;
     }
 
     /** Returns the members to which a member sends a bucket's reduced gradient. */
-    public List<Integer> reducedTo(int member, int bucket) {
-        return to(member, bucket, true);
+    public List<Integer> reducedReceivers(int member, int bucket) {
+        return broadcastTargets(member, bucket, true);
     }
 
     /** Returns the members to which a member sends a bucket's weights. */
-    public List<Integer> weightsTo(int member, int bucket) {
-        return to(member, bucket, false);
+    public List<Integer> weightsReceivers(int member, int bucket) {
+        return broadcastTargets(member, bucket, false);
     }
 
     /** @param holders true to select the bucket's holders, false to select the other members */
-    private List<Integer> to(int member, int bucket, boolean holders) {
+    private List<Integer> broadcastTargets(int member, int bucket, boolean holders) {
         List<Integer> receivers = new ArrayList<>();
         int machine = machines.of(member);
         if (relay(machine, bucket) == member) {
@@ -211,8 +211,8 @@ public final class ExchangePlan {
             if (!sums(member, bucket).isEmpty()) {
                 receivers.add(generation.primary(bucket));
             }
-            receivers.addAll(reducedTo(member, bucket));
-            receivers.addAll(weightsTo(member, bucket));
+            receivers.addAll(reducedReceivers(member, bucket));
+            receivers.addAll(weightsReceivers(member, bucket));
         }
         receivers.remove(member);
         return receivers;
@@ -223,7 +223,7 @@ public final class ExchangePlan {
         return shares.stream()
                 .flatMap(share -> java.util.stream.Stream.concat(
                         share.roots.stream().map(Root::node),
-                        share.together.stream().map(Sum::node)))
+                        share.merged.stream().map(Sum::node)))
                 .collect(Collectors.toSet());
     }
 }

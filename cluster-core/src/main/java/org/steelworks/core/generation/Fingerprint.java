@@ -35,14 +35,14 @@ public record Fingerprint(Map<String, String> items) {
     /** Describes every item that differs, such as {@code threads was 1, now 2}. */
     public List<String> changes(Fingerprint other) {
         return differing(other)
-                .map(name -> name + " was " + said(item(name)) + ", now " + said(other.item(name)))
+                .map(name -> name + " was " + describe(item(name)) + ", now " + describe(other.item(name)))
                 .toList();
     }
 
     /** Returns a copy with another arithmetic version. Valid only if no other item depends on that version. */
     public Fingerprint with(Arithmetic arithmetic) {
         Map<String, String> changed = new TreeMap<>(items);
-        arithmetic.nameIn(changed);
+        arithmetic.recordIn(changed);
         return new Fingerprint(changed);
     }
 
@@ -57,7 +57,7 @@ public record Fingerprint(Map<String, String> items) {
                 .filter(name -> !Objects.equals(items.get(name), other.items.get(name)));
     }
 
-    private static String said(String value) {
+    private static String describe(String value) {
         return value == null ? "not known" : value.isEmpty() ? "not set" : value;
     }
 }

@@ -57,9 +57,9 @@ public record GenerationPlan(
      * Chooses the member to copy each bucket from: the primary if it has the bucket, otherwise the first member that
      * does.
      *
-     * @param has the buckets that each member has at the base
+     * @param held the buckets that each member has at the base
      */
-    public static int[] sources(Base base, Generation generation, List<BitSet> has) {
+    public static int[] sources(Base base, Generation generation, List<BitSet> held) {
         int[] sources = new int[generation.buckets()];
         for (int b = 0; b < sources.length; b++) {
             sources[b] = -1;
@@ -67,12 +67,12 @@ public record GenerationPlan(
                 continue;
             }
             int primary = generation.primary(b);
-            if (has.get(primary).get(b)) {
+            if (held.get(primary).get(b)) {
                 sources[b] = primary;
                 continue;
             }
-            for (int m = 0; m < has.size(); m++) {
-                if (has.get(m).get(b)) {
+            for (int m = 0; m < held.size(); m++) {
+                if (held.get(m).get(b)) {
                     sources[b] = m;
                     break;
                 }

@@ -19,30 +19,30 @@ import java.util.stream.IntStream;
 public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
 
     /** Creates a plan without a previous placement. */
-    public static HolderPlan of(int[] elements, Machines machines, int replicas, List<BitSet> has) {
-        return of(elements, machines, replicas, has, Collections.nCopies(has.size(), new BitSet()));
+    public static HolderPlan of(int[] elements, Machines machines, int replicas, List<BitSet> held) {
+        return of(elements, machines, replicas, held, Collections.nCopies(held.size(), new BitSet()));
     }
 
     /**
      * @param elements the size of each bucket
      * @param machines the machine of each member
      * @param replicas the desired holders per bucket, capped at the number of members
-     * @param has the buckets that each member already has at the base
+     * @param held the buckets that each member already has at the base
      * @param previous each member's {@link #placement} in the previous plan, which decides which surplus copies stay
      */
     public static HolderPlan of(
-            int[] elements, Machines machines, int replicas, List<BitSet> has, List<BitSet> previous) {
-        List<BitSet> placement = BucketPlacement.of(elements, machines, replicas, has, previous);
+            int[] elements, Machines machines, int replicas, List<BitSet> held, List<BitSet> previous) {
+        List<BitSet> placement = BucketPlacement.of(elements, machines, replicas, held, previous);
         List<List<Integer>> ready = new ArrayList<>();
         for (int bucket = 0; bucket < elements.length; bucket++) {
-            List<Integer> present = membersWith(has, bucket);
+            List<Integer> present = membersWith(held, bucket);
             // a bucket that nobody has is loaded before the first step
             ready.add(
                     present.isEmpty()
                             ? membersWith(placement, bucket)
                             : copiesToKeep(bucket, present, placement, machines, replicas));
         }
-        int[] primaries = primaries(elements, ready, has.size());
+        int[] primaries = primaries(elements, ready, held.size());
         List<int[]> holders = new ArrayList<>();
         for (int bucket = 0; bucket < elements.length; bucket++) {
             List<Integer> all = new ArrayList<>(List.of(primaries[bucket]));
@@ -54,11 +54,11 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
     }
 
     /** The holders of a generation that only saves its base: one per bucket, among the members that have it. */
-    public static List<int[]> forSaving(int[] elements, List<BitSet> has) {
+    public static List<int[]> forSaving(int[] elements, List<BitSet> held) {
         List<List<Integer>> present = IntStream.range(0, elements.length)
-                .mapToObj(bucket -> membersWith(has, bucket))
+                .mapToObj(bucket -> membersWith(held, bucket))
                 .toList();
-        return IntStream.of(primaries(elements, present, has.size()))
+        return IntStream.of(primaries(elements, present, held.size()))
                 .mapToObj(primary -> new int[] {primary})
                 .toList();
     }
@@ -103,22 +103,22 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
                 .boxed()
                 .sorted(Comparator.comparingInt(bucket -> -elements[bucket]))
                 .toList();
-        long[] summed = new long[members];
-        Comparator<Integer> byLoad = Comparator.comparingLong(member -> summed[member]);
+        long[] load = new long[members];
+        Comparator<Integer> byLoad = Comparator.comparingLong(member -> load[member]);
         int[] primaries = new int[elements.length];
         for (int bucket : largestFirst) {
             primaries[bucket] = Collections.min(candidates.get(bucket), byLoad);
-            summed[primaries[bucket]] += elements[bucket];
+            load[primaries[bucket]] += elements[bucket];
         }
         boolean changed = true;
         while (changed) {
             changed = false;
             for (int bucket : largestFirst) {
-                int other = Collections.min(candidates.get(bucket), byLoad);
-                if (summed[other] + elements[bucket] < summed[primaries[bucket]]) {
-                    summed[primaries[bucket]] -= elements[bucket];
-                    summed[other] += elements[bucket];
-                    primaries[bucket] = other;
+                int leastLoaded = Collections.min(candidates.get(bucket), byLoad);
+                if (load[leastLoaded] + elements[bucket] < load[primaries[bucket]]) {
+                    load[primaries[bucket]] -= elements[bucket];
+                    load[leastLoaded] += elements[bucket];
+                    primaries[bucket] = leastLoaded;
                     changed = true;
                 }
             }

@@ -32,9 +32,9 @@ public final class Machines {
         int machines = Arrays.stream(machineOf).max().orElse(-1) + 1;
         List<int[]> members = new ArrayList<>();
         for (int machine = 0; machine < machines; machine++) {
-            int one = machine;
+            int current = machine;
             members.add(java.util.stream.IntStream.range(0, machineOf.length)
-                    .filter(member -> machineOf[member] == one)
+                    .filter(member -> machineOf[member] == current)
                     .toArray());
         }
         return new Machines(machineOf.clone(), members);
@@ -52,7 +52,7 @@ public final class Machines {
     }
 
     /** Number of all members. */
-    public int allMembers() {
+    public int memberCount() {
         return machineOf.length;
     }
 

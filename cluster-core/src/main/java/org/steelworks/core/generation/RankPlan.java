@@ -31,7 +31,7 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
     /** @param machines the grouping, in which each machine's members must be contiguous */
     public static RankPlan of(int leaves, Machines machines) {
         int[] sizes = new int[machines.count()];
-        for (int member = 0; member < machines.allMembers(); member++) {
+        for (int member = 0; member < machines.memberCount(); member++) {
             sizes[machines.of(member)]++;
         }
         return of(leaves, sizes);
@@ -44,51 +44,51 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                     "a step of " + leaves + " leaves has work for 1 to " + leaves + " members, not " + members);
         }
         LeafTree tree = new LeafTree(leaves);
-        int smallest = (leaves + members - 1) / members;
+        int evenShare = (leaves + members - 1) / members;
         RankPlan best = null;
-        double least = Double.MAX_VALUE;
+        double min = Double.MAX_VALUE;
         // Every part has at least one root. This lower bound on the cost ends the search.
         int parts = sizes.length == 1 ? members : sizes.length;
-        for (int largest = smallest; largest <= leaves && largest + ROOT_COST * parts < least; largest++) {
-            Cuts between = Cuts.of(tree, new LeafRange(0, leaves), sizes, largest);
+        for (int maxLeaves = evenShare; maxLeaves <= leaves && maxLeaves + ROOT_COST * parts < min; maxLeaves++) {
+            Cuts between = Cuts.of(tree, new LeafRange(0, leaves), sizes, maxLeaves);
             List<LeafRange> ranges = new ArrayList<>();
             int roots = 0;
             for (int machine = 0; machine < sizes.length; machine++) {
                 int[] ones = new int[sizes[machine]];
                 Arrays.fill(ones, 1);
-                Cuts within = Cuts.of(tree, between.ranges.get(machine), ones, largest);
+                Cuts within = Cuts.of(tree, between.ranges.get(machine), ones, maxLeaves);
                 ranges.addAll(within.ranges);
                 roots += within.roots;
             }
-            boolean alone = sizes.length == 1;
-            double cost = largest + ROOT_COST * (alone ? roots : between.roots);
-            if (cost < least) {
-                least = cost;
+            boolean singleMachine = sizes.length == 1;
+            double cost = maxLeaves + ROOT_COST * (singleMachine ? roots : between.roots);
+            if (cost < min) {
+                min = cost;
                 best = new RankPlan(
                         ranges,
                         ReasonCode.LEAF_RANGES
-                                .of(largest, leaves, roots)
-                                .with(alone ? Reason.NONE : ReasonCode.MACHINE_ROOTS.of(sizes.length, between.roots)));
+                                .of(maxLeaves, leaves, roots)
+                                .with(singleMachine ? Reason.NONE : ReasonCode.MACHINE_ROOTS.of(sizes.length, between.roots)));
             }
         }
         return best;
     }
 
-    /** The same ranges handed to other members: member i gets what member {@code i + by} had. */
-    public RankPlan rotated(int by) {
-        List<LeafRange> turned = new ArrayList<>(ranges);
-        Collections.rotate(turned, -by);
-        return new RankPlan(turned, reason.with(ReasonCode.RANGES_ROTATED.of(by)));
+    /** The same ranges handed to other members: member i gets what member {@code i + shift} had. */
+    public RankPlan rotated(int shift) {
+        List<LeafRange> rotated = new ArrayList<>(ranges);
+        Collections.rotate(rotated, -shift);
+        return new RankPlan(rotated, reason.with(ReasonCode.RANGES_ROTATED.of(shift)));
     }
 
     /** The cuts of a range with the fewest roots, by dynamic programming over (parts left, leaf). */
     private record Cuts(List<LeafRange> ranges, int roots) {
         /**
-         * @param whole the range to split, with 1 to {@code largest} leaves per member
+         * @param whole the range to split, with 1 to {@code maxLeaves} leaves per member
          * @param sizes the number of members in each part
-         * @param largest the maximum number of leaves per member
+         * @param maxLeaves the maximum number of leaves per member
          */
-        static Cuts of(LeafTree tree, LeafRange whole, int[] sizes, int largest) {
+        static Cuts of(LeafTree tree, LeafRange whole, int[] sizes, int maxLeaves) {
             int leaves = whole.size();
             int[][] cost = new int[sizes.length + 1][leaves + 1];
             int[][] end = new int[sizes.length + 1][leaves + 1];
@@ -96,33 +96,33 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                 Arrays.fill(row, Integer.MAX_VALUE);
             }
             cost[0][leaves] = 0;
-            int before = Arrays.stream(sizes).sum();
-            int behind = 0;
-            for (int left = 1; left <= sizes.length; left++) {
-                int members = sizes[sizes.length - left];
-                before -= members;
-                int rest = behind;
-                behind += members;
+            int membersBefore = Arrays.stream(sizes).sum();
+            int membersFromHere = 0;
+            for (int partsLeft = 1; partsLeft <= sizes.length; partsLeft++) {
+                int members = sizes[sizes.length - partsLeft];
+                membersBefore -= members;
+                int membersAfter = membersFromHere;
+                membersFromHere += members;
                 // Consider only cuts that leave a feasible number of leaves on both sides.
-                int first = Math.max(before, leaves - behind * largest);
-                int last = Math.min(before * largest, leaves - behind);
+                int first = Math.max(membersBefore, leaves - membersFromHere * maxLeaves);
+                int last = Math.min(membersBefore * maxLeaves, leaves - membersFromHere);
                 for (int from = first; from <= last; from++) {
-                    int least = Math.max(from + members, leaves - rest * largest);
-                    int most = Math.min(from + members * largest, leaves - rest);
-                    for (int to = least; to <= most; to++) {
-                        int total = cost[left - 1][to] + tree.rootCount(whole.from() + from, whole.from() + to);
-                        if (total < cost[left][from]) {
-                            cost[left][from] = total;
-                            end[left][from] = to;
+                    int min = Math.max(from + members, leaves - membersAfter * maxLeaves);
+                    int max = Math.min(from + members * maxLeaves, leaves - membersAfter);
+                    for (int to = min; to <= max; to++) {
+                        int total = cost[partsLeft - 1][to] + tree.rootCount(whole.from() + from, whole.from() + to);
+                        if (total < cost[partsLeft][from]) {
+                            cost[partsLeft][from] = total;
+                            end[partsLeft][from] = to;
                         }
                     }
                 }
             }
             List<LeafRange> ranges = new ArrayList<>();
-            int at = 0;
-            for (int left = sizes.length; left >= 1; left--) {
-                ranges.add(range(whole, at, end[left][at]));
-                at = end[left][at];
+            int start = 0;
+            for (int partsLeft = sizes.length; partsLeft >= 1; partsLeft--) {
+                ranges.add(range(whole, start, end[partsLeft][start]));
+                start = end[partsLeft][start];
             }
             return new Cuts(ranges, cost[sizes.length][0]);
         }

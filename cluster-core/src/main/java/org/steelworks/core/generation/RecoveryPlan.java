@@ -24,11 +24,11 @@ public record RecoveryPlan(
 
     /**
      * @param reports one per member of the next generation, in its order
-     * @param known T's decision as the coordinator journalled it with the stopped generation, or null
-     * @param knownIn number of the generation that made it
+     * @param journalled T's decision as the coordinator journalled it with the stopped generation, or null
+     * @param journalledIn number of the generation that made it
      * @param buckets number of buckets
      */
-    public static RecoveryPlan of(List<StopReport> reports, Decision known, long knownIn, int buckets) {
+    public static RecoveryPlan of(List<StopReport> reports, Decision journalled, long journalledIn, int buckets) {
         List<Long> decided = reports.stream()
                 .map(StopReport::decided)
                 .filter(step -> step >= 0)
@@ -37,7 +37,7 @@ public record RecoveryPlan(
                 .toList();
         Reason reason = ReasonCode.NO_STATE.of();
         for (long step : decided) {
-            RecoveryPlan plan = at(step, reports, known, knownIn, buckets);
+            RecoveryPlan plan = atStep(step, reports, journalled, journalledIn, buckets);
             if (plan.step() >= 0) {
                 return plan;
             }
@@ -51,9 +51,9 @@ public record RecoveryPlan(
      * so some buckets may be missing. An earlier step is then just as good, because later steps are recomputed bit for
      * bit.
      */
-    private static RecoveryPlan at(long step, List<StopReport> reports, Decision known, long knownIn, int buckets) {
-        Decision decision = known != null && known.step() == step ? known : null;
-        long decidedIn = decision == null ? 0 : knownIn;
+    private static RecoveryPlan atStep(long step, List<StopReport> reports, Decision journalled, long journalledIn, int buckets) {
+        Decision decision = journalled != null && journalled.step() == step ? journalled : null;
+        long decidedIn = decision == null ? 0 : journalledIn;
         long applied = -1;
         for (StopReport report : reports) {
             if (report.decided() == step) {
@@ -67,16 +67,16 @@ public record RecoveryPlan(
         List<BitSet> has = new ArrayList<>();
         BitSet covered = new BitSet(buckets);
         for (StopReport report : reports) {
-            BitSet at = new BitSet(buckets);
-            boolean behind = decision != null
+            BitSet atStep = new BitSet(buckets);
+            boolean canCatchUp = decision != null
                     && report.decided() == step - 1
                     && report.prepared() == step
                     && report.preparedIn() == decidedIn;
-            if (report.decided() == step || behind) {
-                at.or(report.held());
+            if (report.decided() == step || canCatchUp) {
+                atStep.or(report.held());
             }
-            covered.or(at);
-            has.add(at);
+            covered.or(atStep);
+            has.add(atStep);
         }
         if (covered.cardinality() < buckets) {
             return none(reports.size(), ReasonCode.BUCKET_LOST.of(covered.nextClearBit(0), step));
@@ -85,13 +85,13 @@ public record RecoveryPlan(
     }
 
     /** Returns the members of the next generation that must copy a bucket from another member. */
-    public List<Member> lacking(Generation next) {
-        BitSet there = new BitSet();
-        has.forEach(there::or);
+    public List<Member> membersNeedingCopies(Generation next) {
+        BitSet available = new BitSet();
+        has.forEach(available::or);
         return next.members().stream()
                 .filter(member -> {
                     int m = next.indexOf(member);
-                    return there.stream()
+                    return available.stream()
                             .anyMatch(b -> next.holds(m, b) && !has.get(m).get(b));
                 })
                 .toList();

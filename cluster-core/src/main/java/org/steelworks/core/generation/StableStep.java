@@ -20,8 +20,8 @@ public record StableStep(Decision decision, long durationNs, long blocksWaitNs) 
     }
 
     /** Returns a copy with the same timing and an updated decision. */
-    public StableStep of(Decision same) {
-        return new StableStep(same, durationNs, blocksWaitNs);
+    public StableStep of(Decision updated) {
+        return new StableStep(updated, durationNs, blocksWaitNs);
     }
 
     public long step() {

@@ -16,11 +16,11 @@ public record WorkerId(String node, int slot) implements Comparable<WorkerId> {
 
     /** Reads the form that {@link #toString()} writes. */
     public static WorkerId parse(String text) {
-        int cut = text.lastIndexOf("/w");
-        if (cut < 0) {
+        int separator = text.lastIndexOf("/w");
+        if (separator < 0) {
             throw new IllegalArgumentException("worker id '" + text + "' must look like node-1/w0");
         }
-        return new WorkerId(text.substring(0, cut), Integer.parseInt(text.substring(cut + 2)));
+        return new WorkerId(text.substring(0, separator), Integer.parseInt(text.substring(separator + 2)));
     }
 
     @Override

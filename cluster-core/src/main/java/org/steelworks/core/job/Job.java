@@ -49,7 +49,7 @@ record Job(
      * Whether the job counts towards the limit on concurrent runs. A pipeline does not, so that it cannot block its own
      * stages.
      */
-    boolean works() {
+    boolean countsAsRun() {
         return RunKind.ofJob(kind) != RunKind.PIPELINE;
     }
 
@@ -78,15 +78,15 @@ record Job(
                 event.inputs());
     }
 
-    Job to(JobState next, Reason why, long atMs) {
+    Job withState(JobState next, Reason cause, long atMs) {
         return changed(job -> {
             job.state = next;
-            job.reason = why;
+            job.reason = cause;
             job.changedMs = atMs;
         });
     }
 
-    Job at(long reached, long nextGeneration) {
+    Job withProgress(long reached, long nextGeneration) {
         return changed(job -> {
             job.step = Math.max(step, reached);
             job.generation = nextGeneration;
@@ -94,13 +94,13 @@ record Job(
     }
 
     /** Returns a copy with this total number of steps, or this job if the total is 0 (unknown). */
-    Job withSteps(long known) {
-        return known == 0 ? this : changed(job -> job.steps = known);
+    Job withSteps(long totalSteps) {
+        return totalSteps == 0 ? this : changed(job -> job.steps = totalSteps);
     }
 
     /** Returns a copy that is queued again. */
     Job resumed(boolean asNewChapter, long atMs) {
-        return to(JobState.QUEUED, Reason.NONE, atMs).changed(job -> job.newChapter = asNewChapter);
+        return withState(JobState.QUEUED, Reason.NONE, atMs).changed(job -> job.newChapter = asNewChapter);
     }
 
     /**
@@ -108,26 +108,26 @@ record Job(
      * cleared.
      */
     Job running(JobEvent.Running event) {
-        return at(event.step(), event.generation())
+        return withProgress(event.step(), event.generation())
                 .withSteps(event.steps())
-                .to(JobState.RUNNING, Reason.NONE, event.atMs())
+                .withState(JobState.RUNNING, Reason.NONE, event.atMs())
                 .changed(job -> job.newChapter = false);
     }
 
     Job launched(int nextAttempt, int granted, long atMs) {
         Job launched = widened(granted).changed(job -> job.attempt = nextAttempt);
-        return state == JobState.STOPPING ? launched : launched.to(JobState.STARTING, Reason.NONE, atMs);
+        return state == JobState.STOPPING ? launched : launched.withState(JobState.STARTING, Reason.NONE, atMs);
     }
 
     Job widened(int granted) {
         return changed(job -> job.workers = granted);
     }
 
-    Job scaled(int wanted) {
+    Job scaled(int requested) {
         return changed(job -> {
-            job.workers = state.active() ? wanted : workers;
-            job.minWorkers = Math.min(minWorkers, wanted);
-            job.maxWorkers = wanted;
+            job.workers = state.active() ? requested : workers;
+            job.minWorkers = Math.min(minWorkers, requested);
+            job.maxWorkers = requested;
         });
     }
 

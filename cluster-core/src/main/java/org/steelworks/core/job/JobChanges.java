@@ -83,8 +83,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return ChangeRule.scale(table, (JobScheduler.Scale) change, now);
     }
 
-    private static ChangeRule.Outcome invalid(String why) {
-        return ChangeRule.refuse(Cause.INVALID_RECIPE, why, "Correct the recipe and try again");
+    private static ChangeRule.Outcome invalid(String message) {
+        return ChangeRule.refuse(Cause.INVALID_RECIPE, message, "Correct the recipe and try again");
     }
 
     private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, RecipeReading reading, long now) {
@@ -93,14 +93,14 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             if (reading.refusal() != null) {
                 return invalid(reading.refusal());
             }
-            Job before = lastIn(table, submit.dir());
+            Job previousJob = lastIn(table, submit.dir());
             Recipe recipe = reading.recipe();
             for (Job earlier : table.all()) {
                 recipe = earlier.dir().equals(submit.dir()) ? resuming(recipe, earlier) : recipe;
             }
             // a run that is repeated in an emptied folder is a new run
-            if (before != null && Files.exists(Path.of(before.dir(), Runs.RECIPE))) {
-                recipe = withWeightsOf(before, recipe);
+            if (previousJob != null && Files.exists(Path.of(previousJob.dir(), Runs.RECIPE))) {
+                recipe = withWeightsOf(previousJob, recipe);
             }
             outcome = SubmitRule.withRecipe(table, submit, recipe, settings, table.fence(), now);
         }
@@ -155,7 +155,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             Recipe recipe = resuming(reading.recipe(), job);
             return Stream.of(recipe, WeightDefault.ofEarlierVersions(recipe))
                     .anyMatch(form -> SubmitRule.repeats(job, submit, form.resolvedYaml(), settings));
-        } catch (RecipeException notThatOfAJob) {
+        } catch (RecipeException invalidRecipe) {
             return false;
         }
     }

@@ -118,7 +118,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
                 .onCommand(Begin.class, this::onBegin)
                 .onCommand(
                         Keep.class,
-                        (replay, keep) -> Effect().persist(keep.events()).thenRun(now -> owner.tell(new Kept())))
+                        (replay, request) -> Effect().persist(request.events()).thenRun(state -> owner.tell(new Kept())))
                 .build();
     }
 
@@ -140,6 +140,6 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
                     .forEach(job -> events.add(new JobEvent.Interrupted(
                             fence, clock.millis(), job.id().value())));
         }
-        return Effect().persist(events).thenRun(now -> owner.tell(now.handOver()));
+        return Effect().persist(events).thenRun(state -> owner.tell(state.handOver()));
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.core.job.JobScheduler.Command;
 
 /** Answers the requests to read and change jobs, and queues those that need the journal. Runs in the scheduler's actor. */
 final class JobRequests {
-    private static final int PAGE = 200;
+    private static final int MAX_PAGE_SIZE = 200;
     private static final int MAX_WAITING = 4096;
 
     private final JobChanges changes;
@@ -118,7 +118,7 @@ final class JobRequests {
     private void handle(Command command) {
         if (command instanceof Change change) {
             if (journal.ready()) {
-                make(change);
+                process(change);
             } else {
                 change.replyTo().tell(journal.refusal());
             }
@@ -136,14 +136,14 @@ final class JobRequests {
     }
 
     /** Other jobs may change while a recipe is read, so the result counts only if the same recipe is still needed. */
-    private void make(Change asked) {
-        JobScheduler.WithRecipe read = asked instanceof JobScheduler.WithRecipe with ? with : null;
-        Change change = read == null ? asked : read.change();
+    private void process(Change request) {
+        JobScheduler.WithRecipe read = request instanceof JobScheduler.WithRecipe with ? with : null;
+        Change change = read == null ? request : read.change();
         RecipeSource source = changes.source(table, change);
         if (source == null) {
-            apply(asked, changes.decide(table, change, null));
+            apply(request, changes.decide(table, change, null));
         } else if (read != null && read.source().equals(source)) {
-            apply(asked, changes.decide(table, change, read.reading()));
+            apply(request, changes.decide(table, change, read.reading()));
         } else if (reading.get() >= MAX_WAITING) {
             refuse(
                     change.replyTo(),
@@ -168,12 +168,12 @@ final class JobRequests {
             }
             change.replyTo().tell(new JobAnswer.Accepted(view(same.job().id()), false));
         } else {
-            ChangeRule.Change made = (ChangeRule.Change) outcome;
-            accept(change, made.job(), made.event(), made.then());
+            ChangeRule.Change accepted = (ChangeRule.Change) outcome;
+            accept(change, accepted.job(), accepted.event(), accepted.then());
         }
     }
 
-    private void accept(Change asked, Job before, JobEvent event, RunCommand then) {
+    private void accept(Change request, Job before, JobEvent event, RunCommand runCommand) {
         JobId id = before.id();
         journal.write(new JournalLink.Write(
                 List.of(event),
@@ -181,34 +181,34 @@ final class JobRequests {
                     queueChanged.run();
                     if (table.find(id) == null) {
                         JobView last = watch.deleted(before);
-                        watch.forget(last);
-                        answer(asked, new JobAnswer.Accepted(last, false));
+                        watch.publishDeleted(last);
+                        answer(request, new JobAnswer.Accepted(last, false));
                         return;
                     }
                     watch.changed(id);
-                    if (then != null) {
-                        runs.tell(id, then);
+                    if (runCommand != null) {
+                        runs.tell(id, runCommand);
                     }
-                    startAgainWithFewer(id);
-                    answer(asked, new JobAnswer.Accepted(view(id), event instanceof JobEvent.Submitted));
+                    restartIfScaledBelowMinimum(id);
+                    answer(request, new JobAnswer.Accepted(view(id), event instanceof JobEvent.Submitted));
                 },
-                asked));
+                request));
     }
 
     /**
      * Replies unless the request already timed out with a refusal. In that case, a job that it created is withdrawn,
      * since the client does not expect it.
      */
-    private void answer(Change asked, JobAnswer.Accepted answer) {
-        if (journal.askedWaits()) {
-            asked.replyTo().tell(answer);
+    private void answer(Change request, JobAnswer.Accepted answer) {
+        if (journal.isRequesterWaiting()) {
+            request.replyTo().tell(answer);
         } else if (answer.created()) {
             withdrawn.add(answer.job().id());
         }
     }
 
     /** Restarts a starting run that was scaled below its minimum number of workers, for which it would wait forever. */
-    private void startAgainWithFewer(JobId id) {
+    private void restartIfScaledBelowMinimum(JobId id) {
         Job job = table.find(id);
         RunSlot slot = runs.find(id);
         if (slot != null && job.state() == JobState.STARTING && job.minWorkers() < slot.minWorkers()) {
@@ -216,20 +216,20 @@ final class JobRequests {
         }
     }
 
-    private void changeData(JobId id, RunCommand.ChangeData asked) {
+    private void changeData(JobId id, RunCommand.ChangeData request) {
         Job job = table == null ? null : table.find(id);
         if (table == null) {
-            asked.replyTo().tell(journal.refusal());
+            request.replyTo().tell(journal.refusal());
         } else if (job == null) {
-            asked.replyTo().tell(ChangeRule.unknown(id).answer());
+            request.replyTo().tell(ChangeRule.unknown(id).answer());
         } else if (!job.trains()) {
             refuse(
-                    asked.replyTo(),
+                    request.replyTo(),
                     Cause.INVALID_ARGUMENT,
                     "a job of kind " + job.kind() + " does not train",
                     "Change the data of a training job");
         } else {
-            runs.changeData(job, table.fence(), asked);
+            runs.changeData(job, table.fence(), request);
         }
     }
 
@@ -244,7 +244,7 @@ final class JobRequests {
 
     private JobAnswer page(JobScheduler.ListJobs list) {
         long after = list.after() == null ? 0 : table.order(list.after());
-        int limit = Math.max(1, Math.min(PAGE, list.limit()));
+        int limit = Math.max(1, Math.min(MAX_PAGE_SIZE, list.limit()));
         List<JobView> page = new ArrayList<>();
         String next = null;
         for (Job job : table.all()) {

@@ -206,18 +206,18 @@ public final class JobScheduler {
     /**
      * Creates the scheduler's behaviour, which restarts with backoff after a failure.
      *
-     * @param holds evaluated at each start. If true, unfinished jobs become {@link JobState#STOPPED} until they are
+     * @param holdInterruptedJobs evaluated at each start. If true, unfinished jobs become {@link JobState#STOPPED} until they are
      *     resumed, because their folder or workers may have changed
-     * @param around wraps the behaviour inside its supervisor, so that it sees failures and restarts
+     * @param decorator wraps the behaviour inside its supervisor, so that it sees failures and restarts
      */
     public static Behavior<Command> create(
             JobSettings settings,
             RecipeReader recipes,
             RunLauncher launcher,
             Clock clock,
-            BooleanSupplier holds,
-            UnaryOperator<Behavior<Command>> around) {
-        return Behaviors.supervise(around.apply(JobSchedulerActor.create(settings, recipes, launcher, clock, holds)))
+            BooleanSupplier holdInterruptedJobs,
+            UnaryOperator<Behavior<Command>> decorator) {
+        return Behaviors.supervise(decorator.apply(JobSchedulerActor.create(settings, recipes, launcher, clock, holdInterruptedJobs)))
                 .onFailure(SupervisorStrategy.restartWithBackoff(Duration.ofMillis(500), Duration.ofSeconds(30), 0.2));
     }
 

@@ -28,12 +28,12 @@ import org.steelworks.core.recipe.RecipeReader;
 
 /**
  * The job scheduler's actor. It holds the journalled state of all jobs and the live runs. Whenever the journal can
- * accept a write, {@link #settle} reconciles the two, so a journal outage delays work but loses nothing.
+ * accept a write, {@link #reconcile} reconciles the two, so a journal outage delays work but loses nothing.
  */
 final class JobSchedulerActor extends AbstractBehavior<Command> {
-    private static final Duration PUBLISH_EVERY = Duration.ofMillis(250);
-    private static final Duration LOOK_EVERY = Duration.ofMillis(500);
-    private static final Duration SUSPEND_ANSWER = Duration.ofSeconds(5);
+    private static final Duration PUBLISH_INTERVAL = Duration.ofMillis(250);
+    private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
+    private static final Duration SUSPEND_TIMEOUT = Duration.ofSeconds(5);
 
     private record FromJournal(JobJournal.Answer answer) implements Internal {}
 
@@ -52,7 +52,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final TimerScheduler<Command> timers;
     private final JobSettings settings;
     private final Clock clock;
-    private final boolean holds;
+    private final boolean holdInterruptedJobs;
     private final Runs runs;
     private final RunRecords records;
     private final StartTracker starts;
@@ -61,9 +61,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final ActorRef<NoticeBoard.Message> notices;
     private final JobWatch watch = new JobWatch();
     /** Jobs that this scheduler has granted their first attempt, but whose run has not been spawned yet. */
-    private final Set<JobId> fresh = new HashSet<>();
+    private final Set<JobId> firstLaunches = new HashSet<>();
 
-    private final List<ActorRef<JobAnswer>> suspenders = new ArrayList<>();
+    private final List<ActorRef<JobAnswer>> suspendRequesters = new ArrayList<>();
     private JobTable table;
     private int workers;
     private boolean queueChanged;
@@ -76,13 +76,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             RecipeReader recipes,
             RunLauncher launcher,
             Clock clock,
-            BooleanSupplier holds) {
+            BooleanSupplier holdInterruptedJobs) {
         super(context);
         context.setLoggerName(JobScheduler.class);
         this.timers = timers;
         this.settings = settings;
         this.clock = clock;
-        this.holds = holds.getAsBoolean();
+        this.holdInterruptedJobs = holdInterruptedJobs.getAsBoolean();
         this.runs = new Runs(context, recipes, launcher, settings.database().shared());
         this.records = new RunRecords(runs, clock);
         this.starts = new StartTracker(runs, clock);
@@ -105,14 +105,14 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .eventStream()
                 .tell(new EventStream.Subscribe<>(
                         JobScheduler.ShuttingDown.class, context.getSelf().narrow()));
-        journal.open(0, this.holds);
-        timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
+        journal.open(0, this.holdInterruptedJobs);
+        timers.startTimerWithFixedDelay(new Look(), TICK_INTERVAL);
     }
 
     static Behavior<Command> create(
-            JobSettings settings, RecipeReader recipes, RunLauncher launcher, Clock clock, BooleanSupplier holds) {
+            JobSettings settings, RecipeReader recipes, RunLauncher launcher, Clock clock, BooleanSupplier holdInterruptedJobs) {
         return Behaviors.setup(context -> Behaviors.withTimers(
-                timers -> new JobSchedulerActor(context, timers, settings, recipes, launcher, clock, holds)));
+                timers -> new JobSchedulerActor(context, timers, settings, recipes, launcher, clock, holdInterruptedJobs)));
     }
 
     @Override
@@ -128,7 +128,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(JobScheduler.Suspend.class, this::onSuspend)
                 .onMessage(JobScheduler.ShuttingDown.class, announced -> {
                     starts.shuttingDown();
-                    return settle();
+                    return reconcile();
                 })
                 .onMessage(SuspendEnds.class, ends -> answerSuspended(true))
                 .onMessage(Runs.Updated.class, this::onUpdated)
@@ -137,7 +137,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(FromJournal.class, this::onJournal)
                 .onMessage(JournalLink.Reopen.class, this::onReopen)
                 .onMessage(JournalLink.Calm.class, calm -> {
-                    journal.onCalm();
+                    journal.onStabilized();
                     return this;
                 })
                 .onMessage(JournalLink.Probed.class, probed -> {
@@ -145,10 +145,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     return this;
                 })
                 .onMessage(JournalLink.Asked.class, asked -> {
-                    journal.onAsked(asked);
+                    journal.onLeaseChecked(asked);
                     return this;
                 })
-                .onMessage(Look.class, this::onLook)
+                .onMessage(Look.class, this::onTick)
                 .onMessage(Watchers.class, this::onWatchers)
                 .onMessage(Publish.class, publish -> {
                     watch.publish(this::viewIfKnown);
@@ -168,19 +168,19 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             runs.jobs().forEach(runs::forget);
             starts.takenOver();
         } else {
-            JournalLink.Write kept = journal.served();
-            kept.events().forEach(table::apply);
-            kept.then().run();
+            JournalLink.Write committed = journal.completeWrite();
+            committed.events().forEach(table::apply);
+            committed.then().run();
         }
-        return settle();
+        return reconcile();
     }
 
     private void onOpened(JobJournal.Opened opened) {
         boolean first = table == null;
         table = opened.table();
         requests.opened(table);
-        boolean waits = journal.askedWaits();
-        JournalLink.Write doubt = journal.opened(table.fence());
+        boolean requesterWaiting = journal.isRequesterWaiting();
+        JournalLink.Write inDoubt = journal.opened(table.fence());
         getContext()
                 .getLog()
                 .info(
@@ -194,45 +194,45 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                             Receptionist.Listing.class,
                             listing -> new Watchers(listing.getServiceInstances(JobScheduler.WATCHERS)));
             getContext().getSystem().receptionist().tell(Receptionist.subscribe(JobScheduler.WATCHERS, listings));
-            timers.startTimerWithFixedDelay(new Publish(), PUBLISH_EVERY);
+            timers.startTimerWithFixedDelay(new Publish(), PUBLISH_INTERVAL);
         }
         queueChanged = true;
-        if (doubt != null && opened.doubtKept()) {
-            doubt.then().run();
-        } else if (doubt != null && waits) {
-            requests.retry(doubt.asked());
+        if (inDoubt != null && opened.doubtKept()) {
+            inDoubt.then().run();
+        } else if (inDoubt != null && requesterWaiting) {
+            requests.retry(inDoubt.asked());
         }
     }
 
     private Behavior<Command> onReopen(JournalLink.Reopen reopen) {
         if (journal.mayOpen()) {
-            journal.open(table == null ? 0 : table.fence(), table == null && holds);
+            journal.open(table == null ? 0 : table.fence(), table == null && holdInterruptedJobs);
         }
         return this;
     }
 
-    private Behavior<Command> onLook(Look look) {
-        Change doubtful = journal.look();
-        if (doubtful != null) {
-            doubtful.replyTo().tell(journal.doubt());
+    private Behavior<Command> onTick(Look tick) {
+        Change inDoubtRequest = journal.tick();
+        if (inDoubtRequest != null) {
+            inDoubtRequest.replyTo().tell(journal.inDoubtReply());
         }
         requests.refuseWaiting();
-        tellNotice();
+        publishNotice();
         return this;
     }
 
-    private void tellNotice() {
+    private void publishNotice() {
         if (table != null || !journal.accepting()) {
             notices.tell(new NoticeBoard.Changed(new SchedulerNotice(
                     getContext().getSystem().address().toString(),
                     journal.accepting(),
-                    journal.why(),
+                    journal.outageReason(),
                     journal.sinceMs())));
         }
     }
 
-    private void write(List<JobEvent> events, Runnable then) {
-        journal.write(new JournalLink.Write(events, then, null));
+    private void write(List<JobEvent> events, Runnable onCommit) {
+        journal.write(new JournalLink.Write(events, onCommit, null));
     }
 
     // ---- reconciliation
@@ -241,7 +241,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
      * Reconciles the runs with the journal, with at most one write in flight. Run state is recorded first, and queued
      * change requests are handled last.
      */
-    private Behavior<Command> settle() {
+    private Behavior<Command> reconcile() {
         while (journal.ready()
                 && !requests.withdraw()
                 && !recordStarts()
@@ -284,7 +284,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private boolean recordEnds() {
         List<JobEvent> events = new ArrayList<>();
-        List<JobId> over = new ArrayList<>();
+        List<JobId> endedJobs = new ArrayList<>();
         for (JobId id : runs.jobs()) {
             RunUpdate result = runs.find(id).result();
             Job job = table.find(id);
@@ -297,14 +297,14 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             if (event == null) {
                 runs.forget(id);
             } else {
-                over.add(id);
+                endedJobs.add(id);
                 events.add(event);
             }
         }
         if (events.isEmpty()) {
             return false;
         }
-        write(events, () -> over.forEach(this::ended));
+        write(events, () -> endedJobs.forEach(this::ended));
         return true;
     }
 
@@ -376,8 +376,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             return;
         }
         for (Job job : table.active()) {
-            if (runs.find(job.id()) == null && !runs.busy(job.id())) {
-                runs.launch(job, table.fence(), !fresh.remove(job.id()), 0, job.step());
+            if (runs.find(job.id()) == null && !runs.hasActor(job.id())) {
+                runs.launch(job, table.fence(), !firstLaunches.remove(job.id()), 0, job.step());
             }
         }
     }
@@ -388,15 +388,15 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         queueChanged = false;
         List<Job> active = table.active();
-        int taken = active.stream().mapToInt(Job::workers).sum();
+        int busyWorkers = active.stream().mapToInt(Job::workers).sum();
         List<QueueRule.Waiting> queue = new ArrayList<>();
-        for (Job job : table.in(JobState.QUEUED)) {
+        for (Job job : table.inState(JobState.QUEUED)) {
             queue.add(new QueueRule.Waiting(
                     job.id(), job.priority(), job.order(), job.minWorkers(), job.maxWorkers(), job.owner()));
         }
-        int running = (int) active.stream().filter(Job::works).count();
+        int running = (int) active.stream().filter(Job::countsAsRun).count();
         QueueRule.Capacity capacity =
-                new QueueRule.Capacity(workers, Math.max(0, workers - taken), running, settings.maxRunning());
+                new QueueRule.Capacity(workers, Math.max(0, workers - busyWorkers), running, settings.maxRunning());
         Shares shares = new Shares();
         active.forEach(job -> shares.take(job.owner(), job.workers()));
         QueueRule.Decision decision = QueueRule.decide(queue, capacity, shares);
@@ -405,7 +405,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         for (QueueRule.Grant grant : decision.grants()) {
             int attempt = table.find(grant.job()).attempt() + 1;
             if (attempt == 1) {
-                fresh.add(grant.job());
+                firstLaunches.add(grant.job());
             }
             events.add(new JobEvent.Launched(
                     table.fence(), clock.millis(), grant.job().value(), attempt, grant.workers()));
@@ -441,7 +441,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private Behavior<Command> onChange(Change change) {
         requests.change(change);
-        return settle();
+        return reconcile();
     }
 
     private Behavior<Command> onRead(Command read) {
@@ -454,30 +454,30 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             workers = counted.workers();
             queueChanged = true;
         }
-        return settle();
+        return reconcile();
     }
 
     // ---- node shutdown
 
     private Behavior<Command> onSuspend(JobScheduler.Suspend suspend) {
-        suspenders.add(suspend.replyTo());
+        suspendRequesters.add(suspend.replyTo());
         if (!suspending) {
             suspending = true;
             starts.shuttingDown();
-            for (JobId job : runs.living()) {
+            for (JobId job : runs.liveJobs()) {
                 runs.tell(job, new RunCommand.Suspend());
             }
         }
-        timers.startSingleTimer(new SuspendEnds(), SUSPEND_ANSWER);
-        return settle();
+        timers.startSingleTimer(new SuspendEnds(), SUSPEND_TIMEOUT);
+        return reconcile();
     }
 
-    private Behavior<Command> answerSuspended(boolean late) {
-        boolean ended = runs.living().isEmpty() && ((runs.jobs().isEmpty() && journal.ready()) || !journal.accepting());
-        if (!suspenders.isEmpty() && (ended || late)) {
-            List<JobId> left = runs.living();
-            suspenders.forEach(replyTo -> replyTo.tell(new JobAnswer.Suspended(left)));
-            suspenders.clear();
+    private Behavior<Command> answerSuspended(boolean timedOut) {
+        boolean ended = runs.liveJobs().isEmpty() && ((runs.jobs().isEmpty() && journal.ready()) || !journal.accepting());
+        if (!suspendRequesters.isEmpty() && (ended || timedOut)) {
+            List<JobId> stillRunning = runs.liveJobs();
+            suspendRequesters.forEach(replyTo -> replyTo.tell(new JobAnswer.Suspended(stillRunning)));
+            suspendRequesters.clear();
         }
         return this;
     }
@@ -488,7 +488,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         if (runs.updated(updated) != null) {
             watch.changed(updated.job());
         }
-        return settle();
+        return reconcile();
     }
 
     private Behavior<Command> onTerminated(Terminated ended) {
@@ -512,13 +512,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         if (job != null) {
             crashed(job, gone.cause());
         }
-        return settle();
+        return reconcile();
     }
 
     private void crashed(JobId job, String cause) {
         RunSlot slot = runs.find(job);
         watch.changed(job);
-        slot.crashed(new RunSlot.Crash(cause, journal.outages(), !journal.calm()));
+        slot.crashed(new RunSlot.Crash(cause, journal.outages(), !journal.stable()));
         RestartRule.Decision decision = restartOf(slot);
         getContext()
                 .getLog()
@@ -531,7 +531,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         timers.startSingleTimer(
                 "restart-" + job,
                 new RestartDue(job, slot.number()),
-                RestartRule.pause(decision.restarts(), settings.restartBackoff()));
+                RestartRule.backoff(decision.restarts(), settings.restartBackoff()));
     }
 
     private Behavior<Command> onRestartDue(RestartDue due) {
@@ -539,7 +539,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         if (slot != null && slot.number() == due.run()) {
             slot.makeRestartDue();
         }
-        return settle();
+        return reconcile();
     }
 
     // ---- watchers

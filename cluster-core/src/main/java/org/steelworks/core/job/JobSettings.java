@@ -67,7 +67,7 @@ public record JobSettings(
         }
 
         /** Returns the URL without credentials or options, which may contain a password. */
-        public String place() {
+        public String redactedUrl() {
             return url.replaceFirst("[;?].*", "").replaceFirst("//[^/@]*@", "//");
         }
 
@@ -103,14 +103,14 @@ public record JobSettings(
     }
 
     private static Path dir(Config jobs, Path nodeDir) {
-        String given = jobs.getString("dir");
-        if (given.isEmpty()) {
+        String configured = jobs.getString("dir");
+        if (configured.isEmpty()) {
             return nodeDir.resolve("jobs").toAbsolutePath().normalize();
         }
-        Path dir = Path.of(given);
+        Path dir = Path.of(configured);
         if (!dir.isAbsolute()) {
             throw new IllegalArgumentException(
-                    "steel.jobs.dir is '" + given + "', it must be an absolute path, the same on all control nodes");
+                    "steel.jobs.dir is '" + configured + "', it must be an absolute path, the same on all control nodes");
         }
         return dir.normalize();
     }
@@ -161,35 +161,35 @@ public record JobSettings(
 
     /** The settings of Pekko's journal plugin that follow from {@link #database()}. */
     public Config pekkoConfig() {
-        String at = "pekko-persistence-jdbc.shared-databases.slick.";
+        String prefix = "pekko-persistence-jdbc.shared-databases.slick.";
         Map<String, Object> values = new HashMap<>();
         values.put("pekko.persistence.journal.plugin", "jdbc-journal");
         values.put("pekko.persistence.snapshot-store.plugin", "jdbc-snapshot-store");
         values.put("jdbc-journal.use-shared-db", "slick");
         values.put("jdbc-snapshot-store.use-shared-db", "slick");
         values.put("jdbc-read-journal.use-shared-db", "slick");
-        values.put(at + "profile", database.kind().profile);
-        values.put(at + "db.driver", database.kind().driver);
-        values.put(at + "db.url", database.url());
-        values.put(at + "db.user", database.user());
-        values.put(at + "db.password", database.password());
-        values.put(at + "db.numThreads", database.connections());
-        values.put(at + "db.maxConnections", database.connections());
-        values.put(at + "db.minConnections", 1);
-        values.put(at + "db.connectionTimeout", 5000);
+        values.put(prefix + "profile", database.kind().profile);
+        values.put(prefix + "db.driver", database.kind().driver);
+        values.put(prefix + "db.url", database.url());
+        values.put(prefix + "db.user", database.user());
+        values.put(prefix + "db.password", database.password());
+        values.put(prefix + "db.numThreads", database.connections());
+        values.put(prefix + "db.maxConnections", database.connections());
+        values.put(prefix + "db.minConnections", 1);
+        values.put(prefix + "db.connectionTimeout", 5000);
         // Time out hung calls but never open the circuit breaker, since writers do their own backoff.
         values.put("jdbc-journal.circuit-breaker.call-timeout", "10s");
         values.put("jdbc-journal.circuit-breaker.max-failures", Integer.MAX_VALUE);
         values.put("jdbc-snapshot-store.circuit-breaker.max-failures", Integer.MAX_VALUE);
         // A failed H2 file can be reopened only after all its connections are closed, so no keep-alive connection is
         // held. H2 also reports connections to a closed file as valid until they read something, hence the test query.
-        values.put(at + "db.keepAliveConnection", false);
+        values.put(prefix + "db.keepAliveConnection", false);
         if (database.kind() == Database.Kind.H2) {
-            values.put(at + "db.connectionTestQuery", "SELECT 1 FROM \"event_journal\" LIMIT 1");
+            values.put(prefix + "db.connectionTestQuery", "SELECT 1 FROM \"event_journal\" LIMIT 1");
         }
         if (database.kind() == Database.Kind.POSTGRESQL) {
-            values.put(at + "db.properties.connectTimeout", "5");
-            values.put(at + "db.properties.socketTimeout", "15");
+            values.put(prefix + "db.properties.connectTimeout", "5");
+            values.put(prefix + "db.properties.socketTimeout", "15");
         }
         return ConfigFactory.parseMap(values, "steel.jobs.database");
     }

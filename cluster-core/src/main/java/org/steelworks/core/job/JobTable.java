@@ -69,7 +69,7 @@ final class JobTable {
         return Collections.unmodifiableCollection(jobs.values());
     }
 
-    List<Job> in(JobState state) {
+    List<Job> inState(JobState state) {
         return jobs.values().stream().filter(job -> job.state() == state).toList();
     }
 
@@ -114,11 +114,11 @@ final class JobTable {
                 submissions.put(accepted.clientKey(), new Submission(job.id(), accepted.requestDigest()));
             }
         } else if (event instanceof JobEvent.Deleted deleted) {
-            JobId gone = new JobId(deleted.job());
-            jobs.remove(gone);
-            groups.remove(gone);
-            unfinishedStarts.remove(gone);
-            submissions.values().removeIf(submission -> submission.job().equals(gone));
+            JobId deletedId = new JobId(deleted.job());
+            jobs.remove(deletedId);
+            groups.remove(deletedId);
+            unfinishedStarts.remove(deletedId);
+            submissions.values().removeIf(submission -> submission.job().equals(deletedId));
         } else if (event instanceof JobEvent.Launched launched) {
             replace(launched.job(), job -> job.launched(launched.attempt(), launched.workers(), launched.atMs()));
         } else if (event instanceof JobEvent.StartsCounted counted) {
@@ -128,11 +128,11 @@ final class JobTable {
         } else if (event instanceof JobEvent.Regrouped group) {
             groups.put(new JobId(group.job()), group);
         } else if (event instanceof JobEvent.StopAsked asked) {
-            replace(asked.job(), job -> job.to(JobState.STOPPING, stopping(job), asked.atMs()));
+            replace(asked.job(), job -> job.withState(JobState.STOPPING, stopping(job), asked.atMs()));
         } else if (event instanceof JobEvent.Interrupted interrupted) {
             replace(
                     interrupted.job(),
-                    job -> job.to(JobState.STOPPED, ReasonCode.INTERRUPTED.of(), interrupted.atMs()));
+                    job -> job.withState(JobState.STOPPED, ReasonCode.INTERRUPTED.of(), interrupted.atMs()));
         } else if (event instanceof JobEvent.Revised revised) {
             replace(revised.job(), job -> job.revised(revised));
         } else if (event instanceof JobEvent.Resumed resumed) {
@@ -156,14 +156,14 @@ final class JobTable {
 
     private void end(JobEvent event) {
         if (event instanceof JobEvent.Stopped stopped) {
-            replace(stopped.job(), job -> job.at(stopped.step(), job.generation())
-                    .to(JobState.STOPPED, ReasonCode.STOPPED.of(), stopped.atMs()));
+            replace(stopped.job(), job -> job.withProgress(stopped.step(), job.generation())
+                    .withState(JobState.STOPPED, ReasonCode.STOPPED.of(), stopped.atMs()));
         } else if (event instanceof JobEvent.Failed failed) {
-            replace(failed.job(), job -> job.at(failed.step(), job.generation())
-                    .to(JobState.FAILED, failed.cause(), failed.atMs()));
+            replace(failed.job(), job -> job.withProgress(failed.step(), job.generation())
+                    .withState(JobState.FAILED, failed.cause(), failed.atMs()));
         } else if (event instanceof JobEvent.Succeeded succeeded) {
-            replace(succeeded.job(), job -> job.at(succeeded.step(), job.generation())
-                    .to(JobState.SUCCEEDED, Reason.NONE, succeeded.atMs()));
+            replace(succeeded.job(), job -> job.withProgress(succeeded.step(), job.generation())
+                    .withState(JobState.SUCCEEDED, Reason.NONE, succeeded.atMs()));
         }
     }
 

@@ -17,7 +17,7 @@ final class JobWatch {
      * The maximum number of backlog jobs, and of changed jobs, sent to a watcher per round. The queue to another node
      * drops messages when it is full.
      */
-    static final int PAGE = 200;
+    static final int PAGE_SIZE = 200;
 
     /**
      * The jobs still to send to a watcher: the backlog from before it subscribed, and changes, which bypass the
@@ -67,7 +67,7 @@ final class JobWatch {
     }
 
     /** Sends a deleted job's final view to all watchers. */
-    void forget(JobView last) {
+    void publishDeleted(JobView last) {
         watchers.keySet().forEach(watcher -> watcher.tell(last));
     }
 
@@ -100,7 +100,7 @@ final class JobWatch {
     }
 
     private static void sendPage(ActorRef<JobView> watcher, Set<JobId> jobs, Function<JobId, JobView> views) {
-        for (JobId job : jobs.stream().limit(PAGE).toList()) {
+        for (JobId job : jobs.stream().limit(PAGE_SIZE).toList()) {
             jobs.remove(job);
             JobView view = views.apply(job);
             if (view != null) {
@@ -117,7 +117,7 @@ final class JobWatch {
      */
     JobView view(Job job, JobEvent.Regrouped journalled, RunSlot slot) {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
-        RunUpdate.Cleaned cleaned = slot == null ? null : slot.cleaned();
+        RunUpdate.Cleaned cleaned = slot == null ? null : slot.unitProgress();
         Reason waiting = slot == null ? Reason.NONE : slot.waiting();
         Reason reason = job.reason();
         if (job.state() == JobState.QUEUED) {

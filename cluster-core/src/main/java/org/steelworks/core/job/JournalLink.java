@@ -23,29 +23,29 @@ import org.steelworks.core.reason.ReasonCode;
  * exponential backoff, indefinitely. Reopening reveals whether the interrupted write was committed.
  */
 final class JournalLink {
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(3);
-    private static final Duration AFTER_TAKE_OVER = Duration.ofSeconds(10);
+    private static final Duration INITIAL_BACKOFF = Duration.ofMillis(200);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
+    private static final Duration TAKEOVER_RETRY_DELAY = Duration.ofSeconds(10);
 
     /**
      * The journal counts as unreliable for this long after it recovers, because runs notice an outage later than the
      * scheduler does.
      */
-    private static final Duration CALM_AFTER = Duration.ofSeconds(30);
+    private static final Duration STABLE_AFTER = Duration.ofSeconds(30);
 
-    private static final int PATIENT_LOOKS = 4;
+    private static final int GRACE_TICKS = 4;
 
     /** A write that takes this many ticks counts as an outage, so further changes are refused. */
-    private static final int SLOW_LOOKS = 6;
+    private static final int SLOW_WRITE_TICKS = 6;
 
     /**
      * After this many ticks, the requester is notified that the write's outcome is unknown. This happens sooner if the
      * write fails.
      */
-    private static final int DOUBT_LOOKS = 16;
+    private static final int IN_DOUBT_TICKS = 16;
 
     /** The number of ticks between health checks of an idle journal. */
-    private static final int PROBE_LOOKS = 10;
+    private static final int PROBE_TICKS = 10;
 
     /**
      * Events to persist.
@@ -58,7 +58,7 @@ final class JournalLink {
     /** The backoff before the next attempt to open the journal has elapsed. */
     record Reopen() implements JobScheduler.Internal {}
 
-    /** The journal has been healthy for {@link #CALM_AFTER}. */
+    /** The journal has been healthy for {@link #STABLE_AFTER}. */
     record Calm() implements JobScheduler.Internal {}
 
     /** The result of a health check. The fault is empty if the database is healthy. */
@@ -83,13 +83,13 @@ final class JournalLink {
     private State state = State.DOWN;
     private Write write;
     private boolean asked;
-    private int looks;
-    private int looksWithout;
+    private int writeTicks;
+    private int outageTicks;
     private boolean probing;
-    private int looksUntilProbe = PROBE_LOOKS;
+    private int ticksUntilProbe = PROBE_TICKS;
     private int failures;
     private int outages;
-    private boolean calm = true;
+    private boolean stable = true;
     private boolean ceded;
     private boolean free;
     private long fence;
@@ -97,7 +97,7 @@ final class JournalLink {
     /** Whether the current outage is only a slow write, with no error so far. */
     private boolean slow;
 
-    private Reason why = Reason.NONE;
+    private Reason outageReason = Reason.NONE;
     private long sinceMs;
 
     JournalLink(
@@ -120,7 +120,7 @@ final class JournalLink {
      * journal from each other forever.
      */
     boolean mayOpen() {
-        if (!ceded || free || !JournalProbe.useful(database)) {
+        if (!ceded || free || !JournalProbe.appliesTo(database)) {
             return true;
         }
         context.pipeToSelf(
@@ -131,31 +131,31 @@ final class JournalLink {
 
     private boolean isFree() {
         try {
-            return JournalProbe.keeper(database).isEmpty();
+            return JournalProbe.leaseHolder(database).isEmpty();
         } catch (SQLException e) {
             // The check is retried later.
             return false;
         }
     }
 
-    void onAsked(Asked answer) {
+    void onLeaseChecked(Asked answer) {
         free = answer.free();
-        timers.startSingleTimer(new Reopen(), free ? Duration.ZERO : AFTER_TAKE_OVER);
+        timers.startSingleTimer(new Reopen(), free ? Duration.ZERO : TAKEOVER_RETRY_DELAY);
     }
 
     private Executor blocking() {
         return context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
     }
 
-    /** @param held the scheduler's fencing number, or 0 at start-up */
-    void open(long held, boolean holds) {
+    /** @param heldFence the scheduler's fencing number, or 0 at start-up */
+    void open(long heldFence, boolean holdInterruptedJobs) {
         state = State.OPENING;
-        long known = ceded ? 0 : held;
+        long known = ceded ? 0 : heldFence;
         ceded = false;
         free = false;
-        List<JobEvent> doubt = write == null ? List.of() : write.events();
+        List<JobEvent> inDoubtEvents = write == null ? List.of() : write.events();
         journal =
-                context.spawnAnonymous(JobJournal.create(new JobJournal.Opening(known, doubt, holds), answers, clock));
+                context.spawnAnonymous(JobJournal.create(new JobJournal.Opening(known, inDoubtEvents, holdInterruptedJobs), answers, clock));
         context.watch(journal);
     }
 
@@ -166,12 +166,12 @@ final class JournalLink {
 
     /** Whether changes are accepted. A change that arrives in the first moments of an outage waits for recovery. */
     boolean accepting() {
-        return !failing || looksWithout < PATIENT_LOOKS;
+        return !failing || outageTicks < GRACE_TICKS;
     }
 
     /** Returns why changes are refused, or an empty reason while they are accepted. */
-    Reason why() {
-        return accepting() ? Reason.NONE : why;
+    Reason outageReason() {
+        return accepting() ? Reason.NONE : outageReason;
     }
 
     long sinceMs() {
@@ -184,14 +184,14 @@ final class JournalLink {
     }
 
     /** Whether the journal is up and has not failed recently. */
-    boolean calm() {
-        return calm && state != State.DOWN;
+    boolean stable() {
+        return stable && state != State.DOWN;
     }
 
     void write(Write next) {
         write = next;
         asked = next.asked() != null;
-        looks = 0;
+        writeTicks = 0;
         state = State.WRITING;
         journal.tell(new JobJournal.Keep(next.events()));
     }
@@ -204,33 +204,33 @@ final class JournalLink {
     Write opened(long number) {
         failures = 0;
         fence = number;
-        looksUntilProbe = 1;
+        ticksUntilProbe = 1;
         if (outages > 0) {
-            timers.startSingleTimer(new Calm(), CALM_AFTER);
+            timers.startSingleTimer(new Calm(), STABLE_AFTER);
         }
-        return served();
+        return completeWrite();
     }
 
     /** Completes and returns the write in flight. */
-    Write served() {
+    Write completeWrite() {
         Write done = write;
         write = null;
         state = State.READY;
         if (failing) {
             failing = false;
-            why = Reason.NONE;
+            outageReason = Reason.NONE;
             sinceMs = clock.millis();
             context.getLog().info("The job journal accepts writes again");
         }
         return done;
     }
 
-    void onCalm() {
-        calm = true;
+    void onStabilized() {
+        stable = true;
     }
 
     /** Whether the requester of the write in flight is still waiting for a reply. */
-    boolean askedWaits() {
+    boolean isRequesterWaiting() {
         return asked;
     }
 
@@ -239,15 +239,15 @@ final class JournalLink {
      *
      * @return a request whose sender must now be notified that its outcome is unknown, or null
      */
-    JobScheduler.Change look() {
-        looks++;
-        looksWithout++;
-        if (state == State.WRITING && looks == SLOW_LOOKS) {
-            fail(ReasonCode.JOURNAL_SILENT.of(database.place()));
+    JobScheduler.Change tick() {
+        writeTicks++;
+        outageTicks++;
+        if (state == State.WRITING && writeTicks == SLOW_WRITE_TICKS) {
+            fail(ReasonCode.JOURNAL_SILENT.of(database.redactedUrl()));
         }
         probe();
         boolean failed = state != State.WRITING && !accepting();
-        if (write == null || !asked || (!failed && looks < DOUBT_LOOKS)) {
+        if (write == null || !asked || (!failed && writeTicks < IN_DOUBT_TICKS)) {
             return null;
         }
         asked = false;
@@ -255,11 +255,11 @@ final class JournalLink {
     }
 
     private void probe() {
-        if (state != State.READY || probing || !JournalProbe.useful(database) || --looksUntilProbe > 0) {
+        if (state != State.READY || probing || !JournalProbe.appliesTo(database) || --ticksUntilProbe > 0) {
             return;
         }
         probing = true;
-        looksUntilProbe = PROBE_LOOKS;
+        ticksUntilProbe = PROBE_TICKS;
         long number = fence;
         String node = context.getSystem().address().toString();
         context.pipeToSelf(
@@ -271,7 +271,7 @@ final class JournalLink {
     void onProbed(Probed probed) {
         probing = false;
         if (state == State.READY && !probed.fault().isEmpty()) {
-            fail(ReasonCode.JOURNAL_FAULT.of(database.place(), probed.fault()));
+            fail(ReasonCode.JOURNAL_FAULT.of(database.redactedUrl(), probed.fault()));
             state = State.DOWN;
             context.stop(journal);
         }
@@ -284,16 +284,16 @@ final class JournalLink {
     void onEnded(Terminated ended) {
         Throwable cause = ended instanceof ChildFailed failed ? failed.getCause() : null;
         state = State.DOWN;
-        calm = false;
+        stable = false;
         outages++;
         timers.cancel(new Calm());
-        String device = deviceSays(cause);
-        if (!device.isEmpty()) {
-            fail(ReasonCode.JOURNAL_REFUSES.of(database.place(), device));
+        String ioError = ioErrorMessage(cause);
+        if (!ioError.isEmpty()) {
+            fail(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), ioError));
         } else if (!failing || slow) {
-            fail(ReasonCode.JOURNAL_REFUSES.of(database.place(), reason(cause)));
+            fail(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), reason(cause)));
         }
-        long pauseMs = Math.min(LONGEST_PAUSE.toMillis(), FIRST_PAUSE.toMillis() << Math.min(failures, 10));
+        long pauseMs = Math.min(MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(failures, 10));
         failures++;
         timers.startSingleTimer(new Reopen(), Duration.ofMillis(pauseMs));
     }
@@ -304,8 +304,8 @@ final class JournalLink {
         context.stop(journal);
         state = State.DOWN;
         ceded = true;
-        fail(ReasonCode.JOURNAL_TAKEN.of(database.place(), node));
-        timers.startSingleTimer(new Reopen(), AFTER_TAKE_OVER);
+        fail(ReasonCode.JOURNAL_TAKEN.of(database.redactedUrl(), node));
+        timers.startSingleTimer(new Reopen(), TAKEOVER_RETRY_DELAY);
     }
 
     private void fail(Reason next) {
@@ -313,12 +313,12 @@ final class JournalLink {
         if (!failing) {
             failing = true;
             sinceMs = clock.millis();
-            looksWithout = 0;
+            outageTicks = 0;
         }
 
-        if (!next.equals(why)) {
-            why = next;
-            context.getLog().warn("Jobs cannot be changed: {}; running jobs continue", why);
+        if (!next.equals(outageReason)) {
+            outageReason = next;
+            context.getLog().warn("Jobs cannot be changed: {}; running jobs continue", outageReason);
         }
     }
 
@@ -326,10 +326,10 @@ final class JournalLink {
      * Returns the message of an underlying I/O error, or an empty string. It is more informative than the database
      * errors that follow it.
      */
-    private static String deviceSays(Throwable cause) {
-        for (Throwable each = cause; each != null; each = each.getCause()) {
-            if (each instanceof IOException && each.getMessage() != null) {
-                return each.getMessage();
+    private static String ioErrorMessage(Throwable cause) {
+        for (Throwable current = cause; current != null; current = current.getCause()) {
+            if (current instanceof IOException && current.getMessage() != null) {
+                return current.getMessage();
             }
         }
         return "";
@@ -337,23 +337,23 @@ final class JournalLink {
 
     /** Returns the message of the innermost cause that has one. */
     private static String reason(Throwable cause) {
-        String said = "it ended";
-        for (Throwable each = cause; each != null; each = each.getCause()) {
-            if (each.getMessage() != null && !each.getMessage().isBlank()) {
-                said = DatabaseReason.of(each);
+        String message = "it ended";
+        for (Throwable current = cause; current != null; current = current.getCause()) {
+            if (current.getMessage() != null && !current.getMessage().isBlank()) {
+                message = DatabaseReason.of(current);
             }
         }
-        return said;
+        return message;
     }
 
     /** Returns the reply to a change that is refused during an outage. */
     JobAnswer.Refused refusal() {
-        return refused("jobs cannot be changed since " + since() + ": " + why);
+        return refused("jobs cannot be changed since " + since() + ": " + outageReason);
     }
 
     /** Returns the reply to a change whose write has an unknown outcome. */
-    JobAnswer.Refused doubt() {
-        return refused("it is not known yet whether the change was stored, since " + since() + " " + why);
+    JobAnswer.Refused inDoubtReply() {
+        return refused("it is not known yet whether the change was stored, since " + since() + " " + outageReason);
     }
 
     private Instant since() {

@@ -20,22 +20,22 @@ final class JournalProbe {
     static final String CREATE = "CREATE TABLE IF NOT EXISTS " + TABLE
             + " (id INT PRIMARY KEY, fence BIGINT NOT NULL, node VARCHAR(255) NOT NULL, seen TIMESTAMPTZ NOT NULL)";
 
-    private static final int SECONDS = 3;
+    private static final int TIMEOUT_SECONDS = 3;
 
     /** The lease expiry condition. The owner renews its lease every 5 s. */
-    private static final String SILENT = "seen < now() - interval '20 seconds'";
+    private static final String EXPIRED = "seen < now() - interval '20 seconds'";
 
-    private static final String TELL =
+    private static final String RENEW_LEASE =
             "INSERT INTO " + TABLE + " AS kept VALUES (1, ?, ?, now()) ON CONFLICT (id) DO UPDATE"
                     + " SET fence = excluded.fence, node = excluded.node, seen = now()"
-                    + " WHERE kept.fence <= excluded.fence OR kept." + SILENT;
+                    + " WHERE kept.fence <= excluded.fence OR kept." + EXPIRED;
 
     private JournalProbe() {}
 
     /**
      * Whether the database can fail independently of this node. Problems with a local file show up on the next write.
      */
-    static boolean useful(JobSettings.Database database) {
+    static boolean appliesTo(JobSettings.Database database) {
         return database.kind() == JobSettings.Database.Kind.POSTGRESQL;
     }
 
@@ -47,20 +47,20 @@ final class JournalProbe {
      */
     static String fault(JobSettings.Database database, long fence, String node) {
         try (Connection connection = connect(database);
-                PreparedStatement tell = connection.prepareStatement(TELL)) {
-            tell.setLong(1, fence);
-            tell.setString(2, node);
-            return tell.executeUpdate() == 1 ? "" : "is kept by another job scheduler";
+                PreparedStatement statement = connection.prepareStatement(RENEW_LEASE)) {
+            statement.setLong(1, fence);
+            statement.setString(2, node);
+            return statement.executeUpdate() == 1 ? "" : "is kept by another job scheduler";
         } catch (SQLException e) {
             return "is unavailable: " + DatabaseReason.of(e);
         }
     }
 
     /** Returns the node that holds an unexpired lease, or an empty string if there is none. */
-    static String keeper(JobSettings.Database database) throws SQLException {
+    static String leaseHolder(JobSettings.Database database) throws SQLException {
         try (Connection connection = connect(database);
-                Statement ask = connection.createStatement();
-                ResultSet found = ask.executeQuery("SELECT node FROM " + TABLE + " WHERE NOT " + SILENT)) {
+                Statement statement = connection.createStatement();
+                ResultSet found = statement.executeQuery("SELECT node FROM " + TABLE + " WHERE NOT " + EXPIRED)) {
             return found.next() ? found.getString(1) : "";
         }
     }
@@ -69,9 +69,9 @@ final class JournalProbe {
         Properties login = new Properties();
         login.put("user", database.user());
         login.put("password", database.password());
-        login.put("loginTimeout", String.valueOf(SECONDS));
-        login.put("connectTimeout", String.valueOf(SECONDS));
-        login.put("socketTimeout", String.valueOf(SECONDS));
+        login.put("loginTimeout", String.valueOf(TIMEOUT_SECONDS));
+        login.put("connectTimeout", String.valueOf(TIMEOUT_SECONDS));
+        login.put("socketTimeout", String.valueOf(TIMEOUT_SECONDS));
         return DriverManager.getConnection(database.url(), login);
     }
 }

@@ -49,26 +49,26 @@ public final class JournalSchema {
                 return;
             }
             if (database.kind() == Database.Kind.POSTGRESQL) {
-                createTogether(connection, database);
+                createUnderLock(connection, database);
             } else {
                 create(connection, database);
             }
         } catch (SQLException e) {
             String message = "The job journal " + database + " cannot be opened: " + DatabaseReason.of(e)
                     + ". Check steel.jobs.database, and that no other node uses the same H2 file";
-            if (away(e)) {
+            if (isTransient(e)) {
                 throw new Away(message, e);
             }
             throw new IllegalStateException(message, e);
         }
     }
 
-    private static boolean away(SQLException failure) {
+    private static boolean isTransient(SQLException failure) {
         String state = failure.getSQLState();
         return state != null && (state.startsWith(NO_CONNECTION) || BUSY.contains(state));
     }
 
-    private static void createTogether(Connection connection, Database database) throws SQLException {
+    private static void createUnderLock(Connection connection, Database database) throws SQLException {
         connection.setAutoCommit(false);
         try (Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_advisory_xact_lock(" + LOCK + ")");
@@ -92,7 +92,7 @@ public final class JournalSchema {
                 missing.add(table);
             }
         }
-        if (JournalProbe.useful(database) && !exists(connection, database, JournalProbe.TABLE)) {
+        if (JournalProbe.appliesTo(database) && !exists(connection, database, JournalProbe.TABLE)) {
             missing.add(JournalProbe.TABLE);
         }
         return missing;
@@ -116,7 +116,7 @@ public final class JournalSchema {
                     Resources.text(JournalSchema.class, "/" + database.kind().schema()))) {
                 statement.execute(sql);
             }
-            if (JournalProbe.useful(database)) {
+            if (JournalProbe.appliesTo(database)) {
                 statement.execute(JournalProbe.CREATE);
             }
         }

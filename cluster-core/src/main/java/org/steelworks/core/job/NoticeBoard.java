@@ -12,7 +12,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /** Periodically sends the scheduler's latest notice to all actors registered under {@link JobScheduler#NOTICES}. */
 final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
-    private static final Duration EVERY = Duration.ofSeconds(5);
+    private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(5);
 
     sealed interface Message {}
 
@@ -37,7 +37,7 @@ final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
 
     static Behavior<Message> create() {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Repeat(), EVERY);
+            timers.startTimerWithFixedDelay(new Repeat(), REPEAT_INTERVAL);
             return new NoticeBoard(context);
         }));
     }
@@ -46,7 +46,7 @@ final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Changed.class, this::onChanged)
-                .onMessage(Repeat.class, repeat -> told(readers))
+                .onMessage(Repeat.class, repeat -> sendTo(readers))
                 .onMessage(Readers.class, this::onReaders)
                 .build();
     }
@@ -56,18 +56,18 @@ final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
             return this;
         }
         notice = changed.notice();
-        return told(readers);
+        return sendTo(readers);
     }
 
     private Behavior<Message> onReaders(Readers next) {
         Set<ActorRef<SchedulerNotice>> before = readers;
         readers = next.now();
-        return told(readers.stream().filter(reader -> !before.contains(reader)).toList());
+        return sendTo(readers.stream().filter(reader -> !before.contains(reader)).toList());
     }
 
-    private Behavior<Message> told(Iterable<ActorRef<SchedulerNotice>> to) {
+    private Behavior<Message> sendTo(Iterable<ActorRef<SchedulerNotice>> recipients) {
         if (notice != null) {
-            to.forEach(reader -> reader.tell(notice));
+            recipients.forEach(reader -> reader.tell(notice));
         }
         return this;
     }

@@ -54,7 +54,7 @@ final class QueueRule {
                 reasons.put(job.job(), ReasonCode.CLUSTER_TOO_SMALL.of(job.minWorkers(), capacity.workers()));
             } else if (capacity.running() + grants.size() >= capacity.maxRunning()) {
                 reasons.put(job.job(), ReasonCode.TOO_MANY_RUNS.of(capacity.maxRunning()));
-            } else if (job.minWorkers() > shares.left(job.owner())) {
+            } else if (job.minWorkers() > shares.remaining(job.owner())) {
                 reasons.put(
                         job.job(),
                         ReasonCode.TOKEN_LIMIT.of(
@@ -65,8 +65,8 @@ final class QueueRule {
                 head = job;
                 reasons.put(job.job(), ReasonCode.WORKERS_BUSY.of(job.minWorkers(), free, capacity.workers()));
             } else {
-                int most = Math.min(free, shares.left(job.owner()));
-                int workers = job.minWorkers() == 0 ? 0 : Math.min(job.maxWorkers(), most);
+                int available = Math.min(free, shares.remaining(job.owner()));
+                int workers = job.minWorkers() == 0 ? 0 : Math.min(job.maxWorkers(), available);
                 shares.take(job.owner(), workers);
                 grants.add(new Grant(job.job(), workers));
                 free -= workers;
@@ -95,23 +95,23 @@ final class QueueRule {
             List<Running> runs, Decision decision, List<Waiting> queue, Capacity capacity, Shares shares) {
         int free = capacity.free()
                 - decision.grants().stream().mapToInt(Grant::workers).sum();
-        boolean wanted = queue.stream()
+        boolean queueNeedsWorkers = queue.stream()
                 .anyMatch(job -> job.minWorkers() > 0
                         && job.minWorkers() <= capacity.workers()
-                        && job.minWorkers() <= shares.left(job.owner())
+                        && job.minWorkers() <= shares.remaining(job.owner())
                         && decision.reasons().containsKey(job.job()));
         List<Grant> grants = new ArrayList<>();
-        if (wanted) {
+        if (queueNeedsWorkers) {
             return grants;
         }
         List<Running> ordered = new ArrayList<>(runs);
         ordered.sort(Comparator.comparingInt(Running::priority).reversed().thenComparingLong(Running::order));
         for (Running run : ordered) {
-            int more = Math.min(Math.min(free, shares.left(run.owner())), run.maxWorkers() - run.workers());
-            if (more > 0) {
-                shares.take(run.owner(), more);
-                grants.add(new Grant(run.job(), run.workers() + more));
-                free -= more;
+            int extra = Math.min(Math.min(free, shares.remaining(run.owner())), run.maxWorkers() - run.workers());
+            if (extra > 0) {
+                shares.take(run.owner(), extra);
+                grants.add(new Grant(run.job(), run.workers() + extra));
+                free -= extra;
             }
         }
         return grants;

@@ -40,11 +40,11 @@ record RecipeReading(Recipe recipe, String refusal) {
     }
 
     /** Reads a recipe asynchronously. Any failure becomes a refusal, in which {@code name} identifies the recipe. */
-    static void start(String name, Futures.Blocking<Recipe> read, Consumer<RecipeReading> then) {
+    static void start(String name, Futures.Blocking<Recipe> read, Consumer<RecipeReading> onResult) {
         var unused = Futures.supply(THREADS, read)
                 .handle((recipe, failure) ->
                         new RecipeReading(recipe, failure == null ? null : refusal(name, Futures.cause(failure))))
-                .thenAccept(then);
+                .thenAccept(onResult);
     }
 
     private static String refusal(String name, Throwable failure) {
@@ -56,7 +56,7 @@ record RecipeReading(Recipe recipe, String refusal) {
     }
 
     /** An actor that reads a job's recipe and then becomes {@code next}, which receives the messages that came meanwhile. */
-    static <T> Behavior<T> before(Futures.Blocking<Recipe> read, Function<RecipeReading, Behavior<T>> next) {
+    static <T> Behavior<T> readThen(Futures.Blocking<Recipe> read, Function<RecipeReading, Behavior<T>> next) {
         return Behaviors.<Object>setup(context -> Behaviors.withStash(MAX_COMMANDS, stash -> {
                     start(Runs.RECIPE, read, context.getSelf()::tell);
                     return Behaviors.receiveMessage(message -> {

@@ -20,16 +20,16 @@ final class RestartRule {
     record Decision(int restarts, boolean giveUp) {}
 
     /**
-     * @param before the restarts since the run last made progress
-     * @param allowed the maximum number of such restarts
+     * @param previousRestarts the restarts since the run last made progress
+     * @param maxRestarts the maximum number of such restarts
      */
-    static Decision decide(int before, boolean journalFailed, int allowed) {
-        int restarts = journalFailed ? before : before + 1;
-        return new Decision(restarts, restarts > allowed);
+    static Decision decide(int previousRestarts, boolean journalFailed, int maxRestarts) {
+        int restarts = journalFailed ? previousRestarts : previousRestarts + 1;
+        return new Decision(restarts, restarts > maxRestarts);
     }
 
     /** Returns the backoff before restart number {@code restarts}. */
-    static Duration pause(int restarts, Duration first) {
-        return first.multipliedBy(1L << Math.max(0, Math.min(restarts - 1, MAX_DOUBLINGS)));
+    static Duration backoff(int restarts, Duration initialBackoff) {
+        return initialBackoff.multipliedBy(1L << Math.max(0, Math.min(restarts - 1, MAX_DOUBLINGS)));
     }
 }

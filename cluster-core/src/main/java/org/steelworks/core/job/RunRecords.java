@@ -10,30 +10,30 @@ import org.steelworks.core.id.JobId;
 record RunRecords(Runs runs, Clock clock) {
 
     /** The write for one run whose generation or lost steps the journal lacks, or null if there is none. */
-    JournalLink.Write regrouping(JobTable table, Consumer<JobId> written) {
+    JournalLink.Write regrouping(JobTable table, Consumer<JobId> onWritten) {
         for (JobId id : runs.jobs()) {
             RunSlot slot = runs.find(id);
-            RunUpdate.Regrouped now = slot.group();
-            JobEvent.Regrouped known = table.group(id);
+            RunUpdate.Regrouped current = slot.group();
+            JobEvent.Regrouped journalled = table.group(id);
             long lost = slot.unrecordedLostSteps();
-            if (now == null
+            if (current == null
                     || table.find(id) == null
-                    || (lost == 0 && now.generation() == (known == null ? 0 : known.generation()))) {
+                    || (lost == 0 && current.generation() == (journalled == null ? 0 : journalled.generation()))) {
                 continue;
             }
-            long total = lost + (known == null ? 0 : known.lostSteps());
+            long total = lost + (journalled == null ? 0 : journalled.lostSteps());
             JobEvent event = new JobEvent.Regrouped(
                     table.fence(),
                     clock.millis(),
                     id.value(),
-                    now.generation(),
-                    now.members().size(),
+                    current.generation(),
+                    current.members().size(),
                     total);
             return new JournalLink.Write(
                     List.of(event),
                     () -> {
                         slot.recordedLostSteps(lost);
-                        written.accept(id);
+                        onWritten.accept(id);
                     },
                     null);
         }
@@ -43,10 +43,10 @@ record RunRecords(Runs runs, Clock clock) {
     /** Returns a Running event for each STARTING job whose run has reported progress. */
     List<JobEvent> firstSteps(JobTable table) {
         List<JobEvent> events = new ArrayList<>();
-        for (JobId id : runs.living()) {
+        for (JobId id : runs.liveJobs()) {
             Job job = table.find(id);
             RunUpdate.Progress progress = runs.find(id).progress();
-            RunUpdate.Cleaned cleaned = runs.find(id).cleaned();
+            RunUpdate.Cleaned cleaned = runs.find(id).unitProgress();
             if (job == null || job.state() != JobState.STARTING) {
                 continue;
             }

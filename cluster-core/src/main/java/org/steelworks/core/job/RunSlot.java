@@ -13,7 +13,7 @@ final class RunSlot {
     private final ActorRef<RunCommand> actor;
     private final ActorRef<RunUpdate> updates;
     private RunUpdate.Progress progress;
-    private RunUpdate.Cleaned cleaned;
+    private RunUpdate.Cleaned unitProgress;
     private RunUpdate.Regrouped group;
     private long continuesFrom = -1;
     private boolean positionKnown;
@@ -68,7 +68,7 @@ final class RunSlot {
     }
 
     /** Whether the run has neither finished nor crashed. */
-    boolean lives() {
+    boolean isAlive() {
         return result == null && crash == null;
     }
 
@@ -79,12 +79,12 @@ final class RunSlot {
             continuesFrom = -1;
         } else if (update instanceof RunUpdate.Regrouped next) {
             group = next;
-        } else if (update instanceof RunUpdate.Continues back) {
+        } else if (update instanceof RunUpdate.Continues continues) {
             positionKnown = true;
-            continuesFrom = back.step();
-            unrecordedLostSteps += back.lostSteps();
+            continuesFrom = continues.step();
+            unrecordedLostSteps += continues.lostSteps();
         } else if (update instanceof RunUpdate.Cleaned next) {
-            cleaned = next;
+            unitProgress = next;
         } else if (update instanceof RunUpdate.Waiting next) {
             waiting = next.cause();
         } else {
@@ -92,8 +92,8 @@ final class RunSlot {
         }
     }
 
-    void crashed(Crash how) {
-        crash = how;
+    void crashed(Crash cause) {
+        crash = cause;
     }
 
     /** {@link RunUpdate.Finished}, {@link RunUpdate.Stopped}, {@link RunUpdate.Failed}, or null before one came. */
@@ -121,8 +121,8 @@ final class RunSlot {
     }
 
     /** Returns the latest progress of a unit-based job such as preprocessing, or null if none was reported. */
-    RunUpdate.Cleaned cleaned() {
-        return cleaned;
+    RunUpdate.Cleaned unitProgress() {
+        return unitProgress;
     }
 
     /** Returns why the run is not advancing, or an empty reason if it is. */
@@ -131,8 +131,8 @@ final class RunSlot {
     }
 
     long step() {
-        if (cleaned != null) {
-            return cleaned.unitsDone();
+        if (unitProgress != null) {
+            return unitProgress.unitsDone();
         }
         return progress == null ? stepAtRestart : progress.step();
     }
@@ -168,7 +168,7 @@ final class RunSlot {
     }
 
     StartRule.Phase startPhase() {
-        if (progress != null || cleaned != null) {
+        if (progress != null || unitProgress != null) {
             return StartRule.Phase.COMPLETE;
         }
         boolean withoutWorkers = group != null && group.members().isEmpty();

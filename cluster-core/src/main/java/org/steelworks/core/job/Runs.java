@@ -34,7 +34,7 @@ final class Runs {
     private final boolean sharedJournal;
     private final Map<JobId, RunSlot> slots = new HashMap<>();
     private final Map<ActorRef<?>, JobId> actors = new HashMap<>();
-    private long numbers;
+    private long lastRunNumber;
 
     /** @param sharedJournal whether earlier runs may have been on another node */
     Runs(
@@ -58,15 +58,15 @@ final class Runs {
     void launch(Job job, long fence, boolean resume, int restarts, long stepBefore) {
         ActorRef<JobScheduler.Command> self = context.getSelf();
         JobId id = job.id();
-        long number = ++numbers;
+        long number = ++lastRunNumber;
         String refusal = resume && job.trains() && !Files.isDirectory(Path.of(job.dir()))
                 ? MissingFolderRule.refusal(job.dir(), job.step(), sharedJournal)
                 : "";
         if (!refusal.isEmpty()) {
-            RunSlot none = new RunSlot(number, restarts, stepBefore, job.minWorkers(), null, null);
+            RunSlot failedSlot = new RunSlot(number, restarts, stepBefore, job.minWorkers(), null, null);
             RunUpdate failed = new RunUpdate.Failed(job.step(), refusal);
-            none.updated(failed);
-            slots.put(id, none);
+            failedSlot.updated(failed);
+            slots.put(id, failedSlot);
             self.tell(new Updated(id, number, failed));
             return;
         }
@@ -75,7 +75,7 @@ final class Runs {
             return Behaviors.same();
         }));
         boolean confined = JobOwner.confines(job.owner());
-        Behavior<RunCommand> run = RecipeReading.before(
+        Behavior<RunCommand> run = RecipeReading.readThen(
                 () -> recipe(job),
                 reading -> reading.refusal() != null
                         ? failed(job, reading.refusal(), updates)
@@ -110,15 +110,15 @@ final class Runs {
     private static Behavior<RunCommand> failed(Job job, String refusal, ActorRef<RunUpdate> updates) {
         updates.tell(new RunUpdate.Failed(job.step(), refusal));
         return Behaviors.receiveMessage(command -> {
-            if (command instanceof RunCommand.ChangeData asked) {
-                refuse(asked, refusal);
+            if (command instanceof RunCommand.ChangeData request) {
+                refuse(request, refusal);
             }
             return Behaviors.same();
         });
     }
 
-    private static void refuse(RunCommand.ChangeData asked, String refusal) {
-        asked.replyTo()
+    private static void refuse(RunCommand.ChangeData request, String refusal) {
+        request.replyTo()
                 .tell(new JobAnswer.Refused(
                         JobAnswer.Cause.INVALID_RECIPE, refusal, "Restore the files that the recipe needs"));
     }
@@ -146,18 +146,18 @@ final class Runs {
     /**
      * Changes a job's data, through its run if it has one. The request is refused if the recipe is no longer readable.
      */
-    void changeData(Job job, long fence, RunCommand.ChangeData asked) {
+    void changeData(Job job, long fence, RunCommand.ChangeData request) {
         RunSlot slot = slots.get(job.id());
-        if (slot != null && slot.lives()) {
-            slot.actor().tell(asked);
+        if (slot != null && slot.isAlive()) {
+            slot.actor().tell(request);
             return;
         }
-        context.spawnAnonymous(RecipeReading.<Void>before(() -> storedRecipe(job), reading -> {
+        context.spawnAnonymous(RecipeReading.<Void>readThen(() -> storedRecipe(job), reading -> {
             if (reading.refusal() != null) {
-                refuse(asked, reading.refusal());
+                refuse(request, reading.refusal());
                 return Behaviors.stopped();
             }
-            return launcher.changeData(new DataRequest(job.id(), reading.recipe(), Path.of(job.dir()), fence, asked));
+            return launcher.changeData(new DataRequest(job.id(), reading.recipe(), Path.of(job.dir()), fence, request));
         }));
     }
 
@@ -167,13 +167,13 @@ final class Runs {
     }
 
     /** Whether the actor of a run of this job has not ended yet. */
-    boolean busy(JobId job) {
+    boolean hasActor(JobId job) {
         return actors.containsValue(job);
     }
 
     /** Returns the jobs whose run is alive. */
-    List<JobId> living() {
-        return slots.keySet().stream().filter(job -> slots.get(job).lives()).toList();
+    List<JobId> liveJobs() {
+        return slots.keySet().stream().filter(job -> slots.get(job).isAlive()).toList();
     }
 
     /** Jobs that have a run, or had one whose end is not in the journal. */
@@ -183,7 +183,7 @@ final class Runs {
 
     void tell(JobId job, RunCommand command) {
         RunSlot slot = slots.get(job);
-        if (slot != null && slot.lives()) {
+        if (slot != null && slot.isAlive()) {
             slot.actor().tell(command);
         }
     }
@@ -191,11 +191,11 @@ final class Runs {
     /** Applies an update and returns the run's slot, or null if that run has already ended. */
     RunSlot updated(Updated updated) {
         RunSlot slot = slots.get(updated.job());
-        if (slot == null || slot.number() != updated.run() || !slot.lives()) {
+        if (slot == null || slot.number() != updated.run() || !slot.isAlive()) {
             return null;
         }
         slot.updated(updated.update());
-        if (!slot.lives()) {
+        if (!slot.isAlive()) {
             stop(slot);
         }
         return slot;
@@ -209,7 +209,7 @@ final class Runs {
     JobId ended(ActorRef<?> actor) {
         JobId job = actors.remove(actor);
         RunSlot slot = job == null ? null : slots.get(job);
-        return slot != null && slot.lives() && slot.actor().equals(actor) ? job : null;
+        return slot != null && slot.isAlive() && slot.actor().equals(actor) ? job : null;
     }
 
     /** Stops and removes a job's run. */

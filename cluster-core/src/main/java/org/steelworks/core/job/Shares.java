@@ -5,19 +5,19 @@ import java.util.Map;
 
 /** Counts the workers in use per owner, to enforce quotas. A null owner has no quota. */
 final class Shares {
-    private final Map<String, Integer> taken = new HashMap<>();
+    private final Map<String, Integer> usedByOwner = new HashMap<>();
 
     Shares take(JobOwner owner, int workers) {
         if (owner != null) {
-            taken.merge(owner.name(), workers, Integer::sum);
+            usedByOwner.merge(owner.name(), workers, Integer::sum);
         }
         return this;
     }
 
     /** Returns how many more workers the owner may use. */
-    int left(JobOwner owner) {
+    int remaining(JobOwner owner) {
         return owner == null || owner.workers() == 0
                 ? Integer.MAX_VALUE
-                : Math.max(0, owner.workers() - taken.getOrDefault(owner.name(), 0));
+                : Math.max(0, owner.workers() - usedByOwner.getOrDefault(owner.name(), 0));
     }
 }

@@ -50,7 +50,7 @@ final class SubmitRule {
         if (submit.name() != null && submit.name().length() > MAX_NAME) {
             return refuse(Cause.INVALID_ARGUMENT, "the name is too long", "Use at most " + MAX_NAME + " characters");
         }
-        if (table.in(JobState.QUEUED).size() >= settings.maxQueued()) {
+        if (table.inState(JobState.QUEUED).size() >= settings.maxQueued()) {
             return refuse(
                     Cause.QUEUE_FULL,
                     settings.maxQueued() + " jobs are already queued",
@@ -101,9 +101,9 @@ final class SubmitRule {
                     "Choose another folder, or stop that job");
         }
         boolean trains = kind.trains();
-        Refuse beyond = beyondShare(table, submit.owner(), needed(recipe));
-        if (beyond != null) {
-            return beyond;
+        Refuse quotaRefusal = checkQuota(table, submit.owner(), requiredWorkers(recipe));
+        if (quotaRefusal != null) {
+            return quotaRefusal;
         }
         return new New(new JobEvent.Submitted(
                 fence,
@@ -124,14 +124,14 @@ final class SubmitRule {
     }
 
     /** Returns the minimum number of workers for a recipe, or for its most demanding stage. */
-    private static int needed(Recipe recipe) {
+    private static int requiredWorkers(Recipe recipe) {
         return recipe.spec().kind().trains()
                 ? recipe.spec().cluster().minWorkers()
-                : recipe.stages().stream().mapToInt(SubmitRule::needed).max().orElse(0);
+                : recipe.stages().stream().mapToInt(SubmitRule::requiredWorkers).max().orElse(0);
     }
 
     /** Returns a refusal if the job exceeds the worker or job quota of the owner's token, otherwise null. */
-    private static Refuse beyondShare(JobTable table, JobOwner owner, int minWorkers) {
+    private static Refuse checkQuota(JobTable table, JobOwner owner, int minWorkers) {
         if (owner == null) {
             return null;
         }
@@ -142,19 +142,19 @@ final class SubmitRule {
                             + owner.workers() + " at once",
                     "Lower cluster.workers.min, or ask an administrator for another token");
         }
-        List<String> open = table.all().stream()
+        List<String> activeJobs = table.all().stream()
                 .filter(job -> !job.state().ended() && job.owner() != null)
                 .filter(job -> job.owner().jobs() > 0 && job.owner().name().equals(owner.name()))
                 .map(job -> job.id().value())
                 .toList();
-        return owner.jobs() == 0 || open.size() < owner.jobs()
+        return owner.jobs() == 0 || activeJobs.size() < owner.jobs()
                 ? null
                 : refuse(
                         Cause.QUEUE_FULL,
                         "the token '" + owner.name() + "' may have " + owner.jobs()
                                 + (owner.jobs() == 1 ? " job" : " jobs")
-                                + " at once, and has " + String.join(", ", open.subList(0, Math.min(open.size(), 5)))
-                                + (open.size() > 5 ? " and others" : ""),
+                                + " at once, and has " + String.join(", ", activeJobs.subList(0, Math.min(activeJobs.size(), 5)))
+                                + (activeJobs.size() > 5 ? " and others" : ""),
                         "Wait until one has ended, or stop one");
     }
 

@@ -23,7 +23,7 @@ final class BooleanArraySerializer extends Serializer<boolean[]> {
 
     @Override
     public boolean[] read(Kryo kryo, Input input, Class<? extends boolean[]> type) {
-        int announced = input.readVarInt(true);
-        return announced == 0 ? null : input.readBooleans(announced - 1);
+        int encodedLength = input.readVarInt(true);
+        return encodedLength == 0 ? null : input.readBooleans(encodedLength - 1);
     }
 }

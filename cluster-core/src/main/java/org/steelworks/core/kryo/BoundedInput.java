@@ -12,10 +12,10 @@ final class BoundedInput extends Input {
         super(bytes);
     }
 
-    /** Throws if the remaining input cannot hold {@code count} elements of at least {@code leastBytes} each. */
-    void requireElements(int count, int leastBytes) {
-        if (count < 0 || (long) count * leastBytes > remaining()) {
-            throw new KryoException("length " + count + " at byte " + position() + " needs " + leastBytes
+    /** Throws if the remaining input cannot hold {@code count} elements of at least {@code minElementBytes} each. */
+    void requireElements(int count, int minElementBytes) {
+        if (count < 0 || (long) count * minElementBytes > remaining()) {
+            throw new KryoException("length " + count + " at byte " + position() + " needs " + minElementBytes
                     + " bytes per element, " + remaining() + " bytes are left");
         }
     }
@@ -29,10 +29,10 @@ final class BoundedInput extends Input {
         requireElements(1, 1);
         int start = position;
         if (readVarIntFlag()) {
-            int announced = readVarIntFlag(true);
-            if (announced > 1) {
-                requireElements(announced - 1, 1);
-            } else if (announced < 0) {
+            int encodedLength = readVarIntFlag(true);
+            if (encodedLength > 1) {
+                requireElements(encodedLength - 1, 1);
+            } else if (encodedLength < 0) {
                 throw new KryoException("text of negative length at byte " + start);
             }
         }

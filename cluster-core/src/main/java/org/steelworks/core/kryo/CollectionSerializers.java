@@ -17,7 +17,7 @@ import java.util.Set;
 /** Serializes any list, set or map by content, and reads it back as an unmodifiable collection in the same order. */
 final class CollectionSerializers {
     /** Caps the initial capacity, so that a corrupt length cannot cause a large allocation. */
-    private static final int RESERVED = 64;
+    private static final int MAX_INITIAL_CAPACITY = 64;
 
     private CollectionSerializers() {}
 
@@ -30,7 +30,7 @@ final class CollectionSerializers {
         @Override
         public List<?> read(Kryo kryo, Input input, Class<? extends List<?>> type) {
             int size = size(input, 1);
-            List<Object> list = new ArrayList<>(Math.min(size, RESERVED));
+            List<Object> list = new ArrayList<>(Math.min(size, MAX_INITIAL_CAPACITY));
             for (int i = 0; i < size; i++) {
                 list.add(kryo.readClassAndObject(input));
             }
@@ -89,9 +89,9 @@ final class CollectionSerializers {
         }
     }
 
-    private static int size(Input input, int leastBytesPerElement) {
+    private static int size(Input input, int minElementBytes) {
         int size = input.readVarInt(true);
-        ((BoundedInput) input).requireElements(size, leastBytesPerElement);
+        ((BoundedInput) input).requireElements(size, minElementBytes);
         return size;
     }
 }

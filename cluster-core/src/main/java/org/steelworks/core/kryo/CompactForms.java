@@ -17,14 +17,14 @@ import org.steelworks.core.ledger.ShardEntry;
  * are more compact than Kryo's record encoding and use no reflection.
  */
 final class CompactForms {
-    private static final Map<Class<?>, Serializer<?>> FORMS = Map.of(
+    private static final Map<Class<?>, Serializer<?>> SERIALIZERS = Map.of(
             Digest128.class, new Digests(), SavedBucket.class, new SavedBuckets(), ShardEntry.class, new Shards());
 
     private CompactForms() {}
 
     /** Returns the stateless serializer for a class, or null if the class uses the default record encoding. */
     static Serializer<?> of(Class<?> type) {
-        return FORMS.get(type);
+        return SERIALIZERS.get(type);
     }
 
     private static final class Digests extends Serializer<Digest128> {
@@ -59,16 +59,16 @@ final class CompactForms {
         @Override
         public SavedBucket read(Kryo kryo, Input input, Class<? extends SavedBucket> type) {
             int bucket = input.readVarInt(true);
-            int places = input.readVarInt(true);
-            ((BoundedInput) input).requireElements(places, 1);
-            List<Long> positions = new ArrayList<>(places);
-            for (int i = 0; i < places; i++) {
+            int positionCount = input.readVarInt(true);
+            ((BoundedInput) input).requireElements(positionCount, 1);
+            List<Long> positions = new ArrayList<>(positionCount);
+            for (int i = 0; i < positionCount; i++) {
                 positions.add(input.readVarLong(true));
             }
-            int digests = input.readVarInt(true);
-            ((BoundedInput) input).requireElements(digests, Digest128.BYTES);
-            List<Digest128> checksums = new ArrayList<>(digests);
-            for (int i = 0; i < digests; i++) {
+            int checksumCount = input.readVarInt(true);
+            ((BoundedInput) input).requireElements(checksumCount, Digest128.BYTES);
+            List<Digest128> checksums = new ArrayList<>(checksumCount);
+            for (int i = 0; i < checksumCount; i++) {
                 checksums.add(DIGESTS.read(kryo, input, Digest128.class));
             }
             return new SavedBucket(bucket, positions, checksums);

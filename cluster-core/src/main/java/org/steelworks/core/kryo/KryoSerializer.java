@@ -25,11 +25,11 @@ public final class KryoSerializer extends SerializerWithStringManifest {
     /** The format version. Change it when the encoding of existing messages changes, but not when a class is added. */
     static final String MANIFEST = "k2";
 
-    private static final int KEPT_BUFFER_BYTES = 64 << 10;
+    private static final int MAX_RETAINED_BUFFER_BYTES = 64 << 10;
     private static final String TOO_DEEP = "Max depth exceeded";
 
     private final KryoSettings settings;
-    private final ThreadLocal<Tools> tools;
+    private final ThreadLocal<Tools> threadState;
 
     /** Called reflectively by Pekko, which requires this signature. */
     public KryoSerializer(ExtendedActorSystem system) {
@@ -42,7 +42,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
 
     KryoSerializer(KryoRegistry registry, KryoSettings settings, Supplier<Serializer<ActorRef<?>>> actorRefs) {
         this.settings = settings;
-        this.tools = ThreadLocal.withInitial(
+        this.threadState = ThreadLocal.withInitial(
                 () -> new Tools(new WireKryo(registry, settings.maxDepth(), actorRefs.get()), settings));
     }
 
@@ -58,10 +58,10 @@ public final class KryoSerializer extends SerializerWithStringManifest {
 
     @Override
     public byte[] toBinary(Object message) {
-        Tools mine = tools.get();
+        Tools state = threadState.get();
         try {
-            Output output = mine.freshOutput();
-            mine.kryo.writeClassAndObject(output, message);
+            Output output = state.freshOutput();
+            state.kryo.writeClassAndObject(output, message);
             return output.toBytes();
         } catch (Exception e) {
             throw sneaky(
@@ -69,7 +69,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
                             ? tooLarge(message)
                             : refusal("writing " + message.getClass().getName(), e));
         } finally {
-            mine.kryo.reset();
+            state.kryo.reset();
         }
     }
 
@@ -79,17 +79,17 @@ public final class KryoSerializer extends SerializerWithStringManifest {
             throw new WireRefusedException(
                     Reason.UNKNOWN_MANIFEST, "'" + manifest + "', this process reads '" + MANIFEST + "'", null);
         }
-        if (bytes.length > settings.mostRead()) {
+        if (bytes.length > settings.maxReadBytes()) {
             throw new WireRefusedException(
                     Reason.TOO_LARGE,
-                    bytes.length + " bytes, at most " + settings.mostRead() + " are read: steel.wire.max-message-bytes",
+                    bytes.length + " bytes, at most " + settings.maxReadBytes() + " are read: steel.wire.max-message-bytes",
                     null);
         }
         return read(bytes);
     }
 
     private Object read(byte[] bytes) throws WireRefusedException {
-        Kryo kryo = tools.get().kryo;
+        Kryo kryo = threadState.get().kryo;
         BoundedInput input = new BoundedInput(bytes);
         Object message;
         try {
@@ -113,29 +113,29 @@ public final class KryoSerializer extends SerializerWithStringManifest {
     private WireRefusedException tooLarge(Object message) {
         return new WireRefusedException(
                 Reason.TOO_LARGE,
-                "a " + message.getClass().getName() + " has more than the " + settings.mostWritten()
+                "a " + message.getClass().getName() + " has more than the " + settings.maxWriteBytes()
                         + " bytes that a message to another process may have, and is not sent. Raise"
                         + " steel.wire.max-message-bytes and pekko.remote.artery.advanced.maximum-frame-size",
                 null);
     }
 
-    private WireRefusedException refusal(String doing, Exception failure) {
+    private WireRefusedException refusal(String operation, Exception failure) {
         Throwable cause = failure;
-        for (Throwable at = failure; at != null; at = at.getCause()) {
-            cause = at;
+        for (Throwable current = failure; current != null; current = current.getCause()) {
+            cause = current;
         }
-        return new WireRefusedException(reason(failure), doing + ": " + cause.getMessage(), failure);
+        return new WireRefusedException(reason(failure), operation + ": " + cause.getMessage(), failure);
     }
 
     private static Reason reason(Exception failure) {
-        for (Throwable at = failure; at != null; at = at.getCause()) {
-            if (at instanceof UnknownWireClass) {
+        for (Throwable current = failure; current != null; current = current.getCause()) {
+            if (current instanceof UnknownWireClass) {
                 return Reason.UNKNOWN_CLASS;
             }
-            if (at instanceof KryoBufferOverflowException) {
+            if (current instanceof KryoBufferOverflowException) {
                 return Reason.TOO_LARGE;
             }
-            if (at instanceof KryoException && String.valueOf(at.getMessage()).startsWith(TOO_DEEP)) {
+            if (current instanceof KryoException && String.valueOf(current.getMessage()).startsWith(TOO_DEEP)) {
                 return Reason.TOO_DEEP;
             }
         }
@@ -161,7 +161,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
         }
 
         Output freshOutput() {
-            if (output.getBuffer().length > KEPT_BUFFER_BYTES) {
+            if (output.getBuffer().length > MAX_RETAINED_BUFFER_BYTES) {
                 output = newOutput();
             }
             output.reset();
@@ -169,7 +169,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
         }
 
         private Output newOutput() {
-            return new Output(Math.min(1024, settings.mostWritten()), settings.mostWritten());
+            return new Output(Math.min(1024, settings.maxWriteBytes()), settings.maxWriteBytes());
         }
     }
 }

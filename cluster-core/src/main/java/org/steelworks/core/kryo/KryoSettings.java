@@ -5,16 +5,16 @@ import com.typesafe.config.Config;
 /**
  * The limits for one message.
  *
- * @param mostWritten the maximum bytes of an outgoing message. The sender rejects larger ones
- * @param mostRead the maximum bytes of an incoming message, which may differ from the sender's limit
+ * @param maxWriteBytes the maximum bytes of an outgoing message. The sender rejects larger ones
+ * @param maxReadBytes the maximum bytes of an incoming message, which may differ from the sender's limit
  * @param maxDepth the maximum nesting depth
  */
-record KryoSettings(int mostWritten, int mostRead, int maxDepth) {
+record KryoSettings(int maxWriteBytes, int maxReadBytes, int maxDepth) {
     /**
      * Fits the largest messages of a run with the maximum number of buckets or shards. A lower setting would drop them,
      * so it is raised to this value.
      */
-    static final int LEAST_LIMIT = 16 << 20;
+    static final int MIN_LIMIT = 16 << 20;
 
     /** The bytes of a frame that are reserved for the sender and receiver addresses and other headers. */
     static final int FRAME_HEADER = 16 << 10;
@@ -22,19 +22,19 @@ record KryoSettings(int mostWritten, int mostRead, int maxDepth) {
     private static final String FRAME = "pekko.remote.artery.advanced.maximum-frame-size";
 
     /** At up to about ten stack frames per level, this depth fits easily into the smallest thread stack. */
-    private static final int DEEPEST = 256;
+    private static final int MAX_DEPTH_LIMIT = 256;
 
     KryoSettings {
-        if (mostWritten < 1 || mostRead < 1 || maxDepth < 1 || maxDepth > DEEPEST) {
-            throw new IllegalArgumentException("steel.wire needs max-message-bytes >= 1 and max-depth in 1.." + DEEPEST
-                    + ", it has " + mostRead + " and " + maxDepth + "; " + FRAME + " leaves " + mostWritten);
+        if (maxWriteBytes < 1 || maxReadBytes < 1 || maxDepth < 1 || maxDepth > MAX_DEPTH_LIMIT) {
+            throw new IllegalArgumentException("steel.wire needs max-message-bytes >= 1 and max-depth in 1.." + MAX_DEPTH_LIMIT
+                    + ", it has " + maxReadBytes + " and " + maxDepth + "; " + FRAME + " leaves " + maxWriteBytes);
         }
     }
 
     /** Reads the settings. The write limit is capped by the frame size, because the transport drops larger messages. */
     static KryoSettings from(Config root) {
         Config wire = root.getConfig("steel.wire");
-        int limit = Math.max(LEAST_LIMIT, Math.toIntExact(wire.getBytes("max-message-bytes")));
+        int limit = Math.max(MIN_LIMIT, Math.toIntExact(wire.getBytes("max-message-bytes")));
         long frame = root.hasPath(FRAME) ? root.getBytes(FRAME) - FRAME_HEADER : limit;
         return new KryoSettings((int) Math.min(limit, frame), limit, wire.getInt("max-depth"));
     }

@@ -9,8 +9,8 @@ import java.io.NotSerializableException;
 public final class WireRefusedException extends NotSerializableException {
     private final Reason reason;
 
-    WireRefusedException(Reason reason, String what, Throwable cause) {
-        super(reason + ": " + what);
+    WireRefusedException(Reason reason, String detail, Throwable cause) {
+        super(reason + ": " + detail);
         this.reason = reason;
         if (cause != null) {
             initCause(cause);

@@ -55,15 +55,15 @@ public final class LeafTree {
                     "leaf range " + range + " ends beyond the last of " + leaves + " leaves");
         }
         List<Node> roots = new ArrayList<>();
-        int at = range.from();
-        while (at < range.to()) {
+        int leaf = range.from();
+        while (leaf < range.to()) {
             int level = 0;
-            while (level < height && inside(new Node(level + 1, at >> (level + 1)), at, range.to())) {
+            while (level < height && inside(new Node(level + 1, leaf >> (level + 1)), leaf, range.to())) {
                 level++;
             }
-            Node node = new Node(level, at >> level);
+            Node node = new Node(level, leaf >> level);
             roots.add(node);
-            at = end(node);
+            leaf = end(node);
         }
         return roots;
     }
@@ -71,17 +71,17 @@ public final class LeafTree {
     /** How many {@link #roots} the leaves {@code [from, to)} have. */
     public int rootCount(int from, int to) {
         int count = 0;
-        int at = from;
-        while (at < to) {
+        int leaf = from;
+        while (leaf < to) {
             int level = 0;
-            int end = at + 1;
+            int end = leaf + 1;
             // Climb while the parent starts at this leaf and ends within the range.
-            while (level < height && (at & ((2 << level) - 1)) == 0 && Math.min(leaves, at + (2 << level)) <= to) {
+            while (level < height && (leaf & ((2 << level) - 1)) == 0 && Math.min(leaves, leaf + (2 << level)) <= to) {
                 level++;
-                end = Math.min(leaves, at + (1 << level));
+                end = Math.min(leaves, leaf + (1 << level));
             }
             count++;
-            at = end;
+            leaf = end;
         }
         return count;
     }

@@ -15,8 +15,8 @@ import org.apache.pekko.cluster.typed.Subscribe;
 final class ControlWatcher {
     private ControlWatcher() {}
 
-    /** @param alone called once, when no control node is left */
-    static Behavior<MemberEvent> create(Runnable alone) {
+    /** @param onNoControlNode called once, when no control node is left */
+    static Behavior<MemberEvent> create(Runnable onNoControlNode) {
         return Behaviors.setup(context -> {
             Cluster cluster = Cluster.get(context.getSystem());
             cluster.subscriptions().tell(Subscribe.create(context.getSelf(), MemberEvent.class));
@@ -28,7 +28,7 @@ final class ControlWatcher {
                                 || hasControl(cluster, removed.member())) {
                             return Behaviors.same();
                         }
-                        alone.run();
+                        onNoControlNode.run();
                         return Behaviors.ignore();
                     })
                     .onAnyMessage(other -> Behaviors.same())

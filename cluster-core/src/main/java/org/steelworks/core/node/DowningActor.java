@@ -32,7 +32,7 @@ final class DowningActor extends AbstractActorWithTimers {
     private static final Logger LOG = LoggerFactory.getLogger(DowningActor.class);
     private static final Duration TICK = Duration.ofMillis(250);
     /** A longer gap between ticks means that this process was paused and its view is stale. */
-    private static final long LONGEST_TICK_MS = 1_000;
+    private static final long MAX_TICK_MS = 1_000;
 
     private record Tick() {}
 
@@ -44,7 +44,7 @@ final class DowningActor extends AbstractActorWithTimers {
 
     private Reachability reachability = Reachability.empty();
     private Map<Link, Long> brokenMs = Map.of();
-    private long tickedNs = System.nanoTime();
+    private long lastTickNs = System.nanoTime();
 
     DowningActor(int quorum, Duration stableAfter) {
         this.quorum = quorum;
@@ -80,15 +80,15 @@ final class DowningActor extends AbstractActorWithTimers {
 
     private void onTick() {
         long nowNs = System.nanoTime();
-        long elapsedMs = Math.min(LONGEST_TICK_MS, TimeUnit.NANOSECONDS.toMillis(nowNs - tickedNs));
-        tickedNs = nowNs;
+        long elapsedMs = Math.min(MAX_TICK_MS, TimeUnit.NANOSECONDS.toMillis(nowNs - lastTickNs));
+        lastTickNs = nowNs;
         if (reachability.isAllReachable()) {
             brokenMs = Map.of();
             return;
         }
         Map<UniqueAddress, Peer> peers = oldestFirst();
         logged.retainAll(peers.keySet());
-        brokenMs = timed(peers, elapsedMs);
+        brokenMs = advanceLinkTimers(peers, elapsedMs);
         Peer self = peers.get(cluster.selfUniqueAddress());
         if (self == null) {
             return;
@@ -132,7 +132,7 @@ final class DowningActor extends AbstractActorWithTimers {
         return status.equals(MemberStatus.exiting()) || (joining && quorum == 1) ? Role.NON_VOTER : Role.VOTER;
     }
 
-    private Map<Link, Long> timed(Map<UniqueAddress, Peer> peers, long elapsedMs) {
+    private Map<Link, Long> advanceLinkTimers(Map<UniqueAddress, Peer> peers, long elapsedMs) {
         Map<Link, Long> next = new HashMap<>();
         for (Reachability.Record record : CollectionConverters.asJava(reachability.records())) {
             Peer observer = peers.get(record.observer());

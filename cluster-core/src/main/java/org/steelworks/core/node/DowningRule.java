@@ -142,21 +142,21 @@ final class DowningRule {
      * machine that is failing completely is detected first.
      */
     private List<Downing> betweenFollowers() {
-        List<Peer> left = members.stream()
+        List<Peer> remaining = members.stream()
                 .filter(peer -> isFollower(peer) && voters.stream().noneMatch(voter -> broken(peer, voter)))
                 .collect(Collectors.toCollection(ArrayList::new));
         List<Downing> downings = new ArrayList<>();
         while (true) {
-            Optional<Peer> worst = left.stream()
-                    .filter(peer -> !longLost(peer, left).isEmpty())
+            Optional<Peer> worst = remaining.stream()
+                    .filter(peer -> !longLost(peer, remaining).isEmpty())
                     .max(Comparator.<Peer, Boolean>comparing(peer -> peer.role() == Role.WORKER)
-                            .thenComparingInt(peer -> longLost(peer, left).size())
+                            .thenComparingInt(peer -> longLost(peer, remaining).size())
                             .thenComparingInt(members::indexOf));
             if (worst.isEmpty()) {
                 return downings;
             }
-            downings.add(new Downing(worst.get(), noLink(longLost(worst.get(), left), 2 * stableMs)));
-            left.remove(worst.get());
+            downings.add(new Downing(worst.get(), noLink(longLost(worst.get(), remaining), 2 * stableMs)));
+            remaining.remove(worst.get());
         }
     }
 

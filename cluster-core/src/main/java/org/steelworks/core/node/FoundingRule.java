@@ -21,20 +21,20 @@ final class FoundingRule {
     private FoundingRule() {}
 
     /**
-     * @param place this node's index among the seed nodes
-     * @param controls the number of control nodes in this node's cluster, or 0 if it has not joined one
-     * @param outsiders for each reachable seed node outside this node's cluster, the seconds for which that has been
+     * @param seedIndex this node's index among the seed nodes
+     * @param controlNodes the number of control nodes in this node's cluster, or 0 if it has not joined one
+     * @param outsiderSeconds for each reachable seed node outside this node's cluster, the seconds for which that has been
      *     the case
      */
-    static Decision decide(int place, int quorum, int controls, Collection<Long> outsiders) {
-        if (controls > 0) {
-            boolean elsewhere = outsiders.stream().anyMatch(seconds -> seconds >= ROUND_SECONDS);
-            return controls < quorum && elsewhere ? Decision.START_OVER : Decision.WAIT;
+    static Decision decide(int seedIndex, int quorum, int controlNodes, Collection<Long> outsiderSeconds) {
+        if (controlNodes > 0) {
+            boolean elsewhere = outsiderSeconds.stream().anyMatch(seconds -> seconds >= ROUND_SECONDS);
+            return controlNodes < quorum && elsewhere ? Decision.START_OVER : Decision.WAIT;
         }
         // Wait until every earlier seed node has had one round in which to found the cluster.
-        long waiting = outsiders.stream()
-                .filter(seconds -> seconds >= (place + 1L) * ROUND_SECONDS)
+        long waiting = outsiderSeconds.stream()
+                .filter(seconds -> seconds >= (seedIndex + 1L) * ROUND_SECONDS)
                 .count();
-        return place > 0 && waiting + 1 >= quorum ? Decision.FOUND : Decision.WAIT;
+        return seedIndex > 0 && waiting + 1 >= quorum ? Decision.FOUND : Decision.WAIT;
     }
 }

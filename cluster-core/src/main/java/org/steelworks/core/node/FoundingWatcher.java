@@ -23,7 +23,7 @@ import org.apache.pekko.cluster.typed.Join;
  * several.
  */
 final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
-    private static final Duration LOOK = Duration.ofSeconds(2);
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
 
     sealed interface Command {}
 
@@ -35,7 +35,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     private final List<Address> seeds;
     private final int quorum;
     private final Runnable startOver;
-    private final Map<Address, Long> answersSinceNs = new HashMap<>();
+    private final Map<Address, Long> reachableSinceNs = new HashMap<>();
     private boolean inCluster;
 
     private FoundingWatcher(ActorContext<Command> context, int quorum, Runnable startOver) {
@@ -51,7 +51,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     /** @param startOver called at most once, if this node should abandon its cluster */
     static Behavior<Command> create(int quorum, Runnable startOver) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Look(), LOOK);
+            timers.startTimerWithFixedDelay(new Look(), PROBE_INTERVAL);
             return new FoundingWatcher(context, quorum, startOver);
         }));
     }
@@ -59,21 +59,21 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Look.class, look -> onLook())
+                .onMessage(Look.class, tick -> onTick())
                 .onMessage(Probed.class, this::onProbed)
                 .build();
     }
 
     private Behavior<Command> onProbed(Probed probed) {
         if (probed.answers()) {
-            answersSinceNs.putIfAbsent(probed.seed(), System.nanoTime());
+            reachableSinceNs.putIfAbsent(probed.seed(), System.nanoTime());
         } else {
-            answersSinceNs.remove(probed.seed());
+            reachableSinceNs.remove(probed.seed());
         }
         return this;
     }
 
-    private Behavior<Command> onLook() {
+    private Behavior<Command> onTick() {
         Member self = cluster.selfMember();
         if (self.status().equals(MemberStatus.up())) {
             return Behaviors.stopped();
@@ -97,14 +97,14 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
         int controls = 0;
         for (Member member : cluster.state().getMembers()) {
             controls += member.hasRole("control") ? 1 : 0;
-            answersSinceNs.remove(member.address());
+            reachableSinceNs.remove(member.address());
         }
         if (controls > 0 && !inCluster) {
             // Restart the timers, since the other nodes could not join before now.
             inCluster = true;
-            answersSinceNs.clear();
+            reachableSinceNs.clear();
         }
-        List<Long> outsiders = answersSinceNs.values().stream()
+        List<Long> outsiders = reachableSinceNs.values().stream()
                 .map(since -> TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since))
                 .toList();
         return FoundingRule.decide(seeds.indexOf(self), quorum, controls, outsiders);
@@ -115,7 +115,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
                 .pipeToSelf(
                         Adapter.toClassic(getContext().getSystem())
                                 .actorSelection(seed + "/system/cluster")
-                                .resolveOne(LOOK),
+                                .resolveOne(PROBE_INTERVAL),
                         (found, failure) -> new Probed(seed, failure == null));
     }
 }

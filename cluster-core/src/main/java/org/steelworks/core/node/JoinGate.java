@@ -53,14 +53,14 @@ public final class JoinGate extends SerializerWithStringManifest {
     private void check(InternalClusterAction.Join join) throws NotSerializableException {
         // A node asks to join after this one has answered it, over a connection that verified its certificate.
         Optional<MachineCertificate> certificate =
-                PeerCertificates.of(system).at(join.node().address());
+                PeerCertificates.of(system).certificateAt(join.node().address());
         if (certificate.isEmpty()) {
             throw new NotSerializableException(join.node().address() + " has not presented a certificate yet");
         }
         Set<String> roles = CollectionConverters.asJava(join.roles());
-        List<String> duties =
-                roles.stream().filter(NodeSettings::isDuty).sorted().toList();
-        String refusal = CertificateRule.refusal(certificate.get(), NodeSettings.nodeName(roles, "(none)"), duties);
+        List<String> knownRoles =
+                roles.stream().filter(NodeSettings::isKnownRole).sorted().toList();
+        String refusal = CertificateRule.refusal(certificate.get(), NodeSettings.nodeName(roles, "(none)"), knownRoles);
         if (!refusal.isEmpty()) {
             JoinRefusals.add(certificate.get().name(), Reason.plain(refusal));
             throw new NotSerializableException(join.node().address() + " may not join: " + refusal);

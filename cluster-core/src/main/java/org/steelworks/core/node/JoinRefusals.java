@@ -15,11 +15,11 @@ import org.steelworks.core.reason.Reason;
  */
 public final class JoinRefusals {
     /** A refused node that does not retry within this time is assumed to have given up. */
-    static final Duration LASTING = Duration.ofSeconds(45);
+    static final Duration EXPIRY = Duration.ofSeconds(45);
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinRefusals.class);
-    private static final int KEPT = 100;
-    private static final Map<String, Refusal> LAST = new ConcurrentHashMap<>();
+    private static final int MAX_ENTRIES = 100;
+    private static final Map<String, Refusal> BY_NODE = new ConcurrentHashMap<>();
 
     private JoinRefusals() {}
 
@@ -32,40 +32,40 @@ public final class JoinRefusals {
      * @param lastNs the time of the latest attempt, from {@link System#nanoTime()}
      */
     public record Refusal(String node, Reason reason, long firstMs, long lastNs) {
-        private boolean lasts(long nowNs) {
-            return nowNs - lastNs < LASTING.toNanos();
+        private boolean isCurrent(long nowNs) {
+            return nowNs - lastNs < EXPIRY.toNanos();
         }
     }
 
     /** Records a refusal, and logs it if it is new. */
     static void add(String node, Reason reason) {
         long now = System.nanoTime();
-        LAST.values().removeIf(refusal -> !refusal.lasts(now));
-        Refusal before = LAST.get(node);
+        BY_NODE.values().removeIf(refusal -> !refusal.isCurrent(now));
+        Refusal before = BY_NODE.get(node);
         if (before != null && before.reason().equals(reason)) {
-            LAST.put(node, new Refusal(node, reason, before.firstMs(), now));
-        } else if (before != null || LAST.size() < KEPT) {
-            LAST.put(node, new Refusal(node, reason, System.currentTimeMillis(), now));
+            BY_NODE.put(node, new Refusal(node, reason, before.firstMs(), now));
+        } else if (before != null || BY_NODE.size() < MAX_ENTRIES) {
+            BY_NODE.put(node, new Refusal(node, reason, System.currentTimeMillis(), now));
             LOG.warn("Node {} is not let into the cluster, and tries again: {}", node, reason);
         }
     }
 
     /** Clears the refusal of a node that has joined. */
     static void remove(String node) {
-        LAST.remove(node);
+        BY_NODE.remove(node);
     }
 
     /** Returns the unexpired refusals, sorted by node name. */
     public static List<Refusal> now() {
         long now = System.nanoTime();
-        return LAST.values().stream()
-                .filter(refusal -> refusal.lasts(now))
+        return BY_NODE.values().stream()
+                .filter(refusal -> refusal.isCurrent(now))
                 .sorted(Comparator.comparing(Refusal::node))
                 .toList();
     }
 
     /** Whether the reason is a protocol mismatch. */
-    public static boolean isForProtocol(String reason) {
+    public static boolean isProtocolMismatch(String reason) {
         return reason.contains(" speaks protocol ");
     }
 

@@ -29,44 +29,44 @@ final class JournalRule {
     record Control(String node, String journal, String folder, boolean older) {}
 
     /** Returns why the node must leave and how to fix it, or an empty string if it may stay. */
-    static String refusal(Control own, List<Control> others) {
-        String node = own.node();
+    static String refusal(Control local, List<Control> others) {
+        String node = local.node();
         for (Control other : others) {
             if (!other.older()) {
                 continue;
             }
-            String both = "control nodes " + other.node() + " and " + node;
-            if (!other.journal().isEmpty() && !other.journal().equals(own.journal())) {
-                return both
+            String subject = "control nodes " + other.node() + " and " + node;
+            if (!other.journal().isEmpty() && !other.journal().equals(local.journal())) {
+                return subject
                         + " of this cluster keep jobs in different journals:"
                         + " the jobs of one would be forgotten when it ends. Set steel.jobs.database.kind to postgresql, with"
                         + " the same steel.jobs.database.url, on every control node; or leave control out of"
                         + " steel.node.roles on " + node;
             }
-            if (!other.folder().isEmpty() && !own.folder().isEmpty()) {
-                String difference = difference(own.folder(), other.folder());
+            if (!other.folder().isEmpty() && !local.folder().isEmpty()) {
+                String difference = difference(local.folder(), other.folder());
                 if (!difference.isEmpty()) {
-                    return both + " " + difference;
+                    return subject + " " + difference;
                 }
             }
         }
         return "";
     }
 
-    private static String difference(String own, String other) {
-        if (own.startsWith(COPIED) != other.startsWith(COPIED)) {
+    private static String difference(String local, String other) {
+        if (local.startsWith(COPIED) != other.startsWith(COPIED)) {
             return "have different values of steel.jobs.copies: set it to the same value on all control nodes";
         }
-        if (!own.startsWith(COPIED)) {
-            return own.equals(other)
+        if (!local.startsWith(COPIED)) {
+            return local.equals(other)
                     ? ""
                     : "have different folders under steel.jobs.dir: neither could resume the runs of the other."
                             + " Mount the same storage there on both, or set steel.jobs.copies = on";
         }
-        if (own.equals(other)) {
+        if (local.equals(other)) {
             return "see the same storage under steel.jobs.dir: leave steel.jobs.copies off, there is nothing to copy";
         }
-        return own.split(":")[1].equals(other.split(":")[1])
+        return local.split(":")[1].equals(other.split(":")[1])
                 ? ""
                 : "have different paths in steel.jobs.dir: a run resumes in the folder in which it began, so"
                         + " give both the same path";

@@ -21,22 +21,22 @@ import org.apache.pekko.cluster.typed.Subscribe;
 /** Checks the local control node against {@link JournalRule} after each membership change, and reports the result. */
 final class JournalWatcher extends AbstractBehavior<MemberEvent> {
     private final Cluster cluster;
-    private final Consumer<String> answers;
+    private final Consumer<String> onResult;
     /** Built from the events, because the cluster state may lag behind them and no check follows the last event. */
     private final Map<UniqueAddress, Member> members = new HashMap<>();
 
-    private JournalWatcher(ActorContext<MemberEvent> context, Consumer<String> answers) {
+    private JournalWatcher(ActorContext<MemberEvent> context, Consumer<String> onResult) {
         super(context);
         this.cluster = Cluster.get(context.getSystem());
-        this.answers = answers;
+        this.onResult = onResult;
         cluster.subscriptions().tell(Subscribe.create(context.getSelf(), MemberEvent.class));
         cluster.state().getMembers().forEach(member -> members.put(member.uniqueAddress(), member));
-        look();
+        check();
     }
 
-    /** @param answers receives a refusal, or an empty string once the node is up and accepted */
-    static Behavior<MemberEvent> create(Consumer<String> answers) {
-        return Behaviors.setup(context -> new JournalWatcher(context, answers));
+    /** @param onResult receives a refusal, or an empty string once the node is up and accepted */
+    static Behavior<MemberEvent> create(Consumer<String> onResult) {
+        return Behaviors.setup(context -> new JournalWatcher(context, onResult));
     }
 
     @Override
@@ -49,13 +49,13 @@ final class JournalWatcher extends AbstractBehavior<MemberEvent> {
                     } else {
                         members.put(member.uniqueAddress(), member);
                     }
-                    look();
+                    check();
                     return this;
                 })
                 .build();
     }
 
-    private void look() {
+    private void check() {
         List<JournalRule.Control> others = new ArrayList<>();
         Member self = members.get(cluster.selfMember().uniqueAddress());
         if (self == null) {
@@ -70,7 +70,7 @@ final class JournalWatcher extends AbstractBehavior<MemberEvent> {
         String refusal = JournalRule.refusal(control(self, false), others);
         // until this node is up, others that are older may not be up either
         if (!refusal.isEmpty() || self.status() == MemberStatus.up()) {
-            answers.accept(refusal);
+            onResult.accept(refusal);
         }
     }
 

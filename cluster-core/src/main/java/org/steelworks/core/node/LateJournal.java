@@ -16,7 +16,7 @@ import org.steelworks.core.job.JournalSchema;
  */
 final class LateJournal {
     private static final Logger LOG = LoggerFactory.getLogger(LateJournal.class);
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private LateJournal() {}
 
@@ -42,14 +42,14 @@ final class LateJournal {
     /**
      * Retries in the background until the journal is open.
      *
-     * @param over whether the node has shut down
-     * @param refused receives the cause of a permanent failure
+     * @param isClosed whether the node has shut down
+     * @param onFailure receives the cause of a permanent failure
      */
-    static void follow(JobSettings.Database database, BooleanSupplier over, Consumer<String> refused) {
+    static void retryInBackground(JobSettings.Database database, BooleanSupplier isClosed, Consumer<String> onFailure) {
         Daemons.start("steel-late-journal", () -> {
-            while (!over.getAsBoolean()) {
+            while (!isClosed.getAsBoolean()) {
                 try {
-                    TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+                    TimeUnit.MILLISECONDS.sleep(RETRY_INTERVAL.toMillis());
                     JournalSchema.ensure(database);
                     LOG.info("The job journal answers now");
                     return;
@@ -58,7 +58,7 @@ final class LateJournal {
                 } catch (InterruptedException e) {
                     return;
                 } catch (IllegalStateException e) {
-                    refused.accept(e.getMessage());
+                    onFailure.accept(e.getMessage());
                     return;
                 }
             }

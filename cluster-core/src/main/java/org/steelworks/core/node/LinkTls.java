@@ -38,7 +38,7 @@ public final class LinkTls extends ConfigSSLEngineProvider {
 
     @Override
     public Option<Throwable> verifyClientSession(String host, SSLSession session) {
-        peers.answered(session);
+        peers.recordPeer(session);
         return verify(session);
     }
 

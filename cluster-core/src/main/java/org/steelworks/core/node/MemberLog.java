@@ -24,19 +24,19 @@ import org.slf4j.LoggerFactory;
 final class MemberLog {
     private static final Logger LOG = LoggerFactory.getLogger(MemberLog.class);
 
-    private static final int MOST_GIVEN_UP = 1_000;
+    private static final int MAX_DOWNED_NAMES = 1_000;
 
     private MemberLog() {}
 
-    /** @param again whether the node was in a cluster before */
-    static Behavior<ClusterDomainEvent> create(boolean again) {
-        return Behaviors.setup(context -> subscribed(context, again));
+    /** @param rejoining whether the node was in a cluster before */
+    static Behavior<ClusterDomainEvent> create(boolean rejoining) {
+        return Behaviors.setup(context -> subscribed(context, rejoining));
     }
 
-    private static Behavior<ClusterDomainEvent> subscribed(ActorContext<ClusterDomainEvent> context, boolean again) {
+    private static Behavior<ClusterDomainEvent> subscribed(ActorContext<ClusterDomainEvent> context, boolean rejoining) {
         Cluster cluster = Cluster.get(context.getSystem());
         cluster.subscriptions().tell(Subscribe.create(context.getSelf(), ClusterDomainEvent.class));
-        Set<String> givenUp = new HashSet<>();
+        Set<String> downed = new HashSet<>();
         return Behaviors.receive(ClusterDomainEvent.class)
                 .onMessage(UnreachableMember.class, event -> {
                     // A leaving or downed member is expected to become unreachable.
@@ -55,16 +55,16 @@ final class MemberLog {
                                 "Node {} is out of the cluster; the node that decided this has logged the reason",
                                 name(event.member()));
                     } else {
-                        if (givenUp.size() < MOST_GIVEN_UP) {
-                            givenUp.add(name(event.member()));
+                        if (downed.size() < MAX_DOWNED_NAMES) {
+                            downed.add(name(event.member()));
                         }
                         LOG.warn("Node {} is given up; it joins again once it is back", name(event.member()));
                     }
                     return Behaviors.same();
                 })
                 .onMessage(MemberUp.class, event -> {
-                    if (givenUp.remove(name(event.member()))
-                            || (again && event.member().equals(cluster.selfMember()))) {
+                    if (downed.remove(name(event.member()))
+                            || (rejoining && event.member().equals(cluster.selfMember()))) {
                         LOG.warn("Node {} is in the cluster again", name(event.member()));
                     }
                     return Behaviors.same();

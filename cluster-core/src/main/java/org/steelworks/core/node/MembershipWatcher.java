@@ -30,7 +30,7 @@ public final class MembershipWatcher extends AbstractBehavior<ClusterDomainEvent
         cluster.subscriptions().tell(Subscribe.create(context.getSelf(), ClusterDomainEvent.class));
         cluster.state().getMembers().forEach(member -> put(member, true));
         cluster.state().getUnreachable().forEach(member -> put(member, false));
-        tell();
+        publish();
     }
 
     /** Watches the cluster of the actor's own system. */
@@ -50,27 +50,27 @@ public final class MembershipWatcher extends AbstractBehavior<ClusterDomainEvent
 
     private Behavior<ClusterDomainEvent> onRemoved(MemberRemoved event) {
         members.remove(event.member().address().toString());
-        tell();
+        publish();
         return this;
     }
 
     private Behavior<ClusterDomainEvent> onMember(MemberEvent event) {
         ClusterView.Member before = members.get(event.member().address().toString());
         put(event.member(), before == null || before.reachable());
-        tell();
+        publish();
         return this;
     }
 
     private Behavior<ClusterDomainEvent> onReachability(ReachabilityEvent event) {
         put(event.member(), !(event instanceof UnreachableMember));
-        tell();
+        publish();
         return this;
     }
 
     private void put(org.apache.pekko.cluster.Member member, boolean reachable) {
         String address = member.address().toString();
         List<String> roles =
-                member.getRoles().stream().filter(NodeSettings::isDuty).sorted().toList();
+                member.getRoles().stream().filter(NodeSettings::isKnownRole).sorted().toList();
         members.put(
                 address,
                 new ClusterView.Member(
@@ -81,7 +81,7 @@ public final class MembershipWatcher extends AbstractBehavior<ClusterDomainEvent
                         reachable));
     }
 
-    private void tell() {
+    private void publish() {
         listener.tell(new ClusterView(List.copyOf(members.values())));
     }
 }

@@ -27,22 +27,22 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
             Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
 
     private final Cluster cluster;
-    private final Runnable taken;
+    private final Runnable onNameTaken;
     private final Map<UniqueAddress, Member> members = new HashMap<>();
-    private boolean told;
+    private boolean reported;
 
-    private NameWatcher(ActorContext<MemberEvent> context, Runnable taken) {
+    private NameWatcher(ActorContext<MemberEvent> context, Runnable onNameTaken) {
         super(context);
         this.cluster = Cluster.get(context.getSystem());
-        this.taken = taken;
+        this.onNameTaken = onNameTaken;
         cluster.subscriptions().tell(Subscribe.create(context.getSelf(), MemberEvent.class));
         cluster.state().getMembers().forEach(member -> members.put(member.uniqueAddress(), member));
-        look();
+        check();
     }
 
-    /** @param taken called once, when an older member has the local node's name */
-    static Behavior<MemberEvent> create(Runnable taken) {
-        return Behaviors.setup(context -> new NameWatcher(context, taken));
+    /** @param onNameTaken called once, when an older member has the local node's name */
+    static Behavior<MemberEvent> create(Runnable onNameTaken) {
+        return Behaviors.setup(context -> new NameWatcher(context, onNameTaken));
     }
 
     @Override
@@ -51,10 +51,10 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
                 .onMessage(MemberEvent.class, event -> {
                     members.put(event.member().uniqueAddress(), event.member());
                     members.values().removeIf(member -> !PRESENT.contains(member.status()));
-                    List<NameRule.Refused> refused = look();
-                    boolean in =
+                    List<NameRule.Refused> refused = check();
+                    boolean accepted =
                             refused.stream().noneMatch(other -> other.member().equals(named(event.member())));
-                    if (event instanceof MemberJoined && in) {
+                    if (event instanceof MemberJoined && accepted) {
                         JoinRefusals.remove(named(event.member()).node());
                     }
                     return this;
@@ -62,18 +62,18 @@ final class NameWatcher extends AbstractBehavior<MemberEvent> {
                 .build();
     }
 
-    private List<NameRule.Refused> look() {
+    private List<NameRule.Refused> check() {
         List<Member> byAge = new ArrayList<>(members.values());
         byAge.removeIf(member -> !PRESENT.contains(member.status()));
         byAge.sort((one, other) -> one.equals(other) ? 0 : one.isOlderThan(other) ? -1 : 1);
-        String own = address(cluster.selfMember());
+        String selfAddress = address(cluster.selfMember());
         List<NameRule.Refused> all =
                 NameRule.refused(byAge.stream().map(NameWatcher::named).toList());
         for (NameRule.Refused refused : all) {
             JoinRefusals.add(refused.member().node(), refused.reason());
-            if (!told && refused.member().address().equals(own)) {
-                told = true;
-                taken.run();
+            if (!reported && refused.member().address().equals(selfAddress)) {
+                reported = true;
+                onNameTaken.run();
             }
         }
         return all;

@@ -43,19 +43,19 @@ import org.steelworks.core.reason.Reason;
  */
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+    private static final Duration INITIAL_BACKOFF = Duration.ofMillis(200);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(30);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(40);
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
     /** How long a control node with seed nodes waits at start-up for the cluster to accept or refuse it. */
-    private static final Duration JOIN_PATIENCE = Duration.ofSeconds(10);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
 
     /** The delay before a node that was refused for its protocol or name tries to join again. */
-    private static final Duration REFUSED_PAUSE = Duration.ofSeconds(15);
+    private static final Duration REFUSED_RETRY_DELAY = Duration.ofSeconds(15);
 
     /** An actor system that terminates sooner than this counts as a failed start. */
-    private static final long SHORT_LIFE_NS = 30_000_000_000L;
+    private static final long MIN_UPTIME_NS = 30_000_000_000L;
 
     /** Creates the node's root actor. Called once per actor system, with incarnations numbered from 1. */
     @FunctionalInterface
@@ -65,28 +65,28 @@ public final class Node implements AutoCloseable {
     }
 
     private final NodeSettings settings;
-    private final Life life;
+    private final Life guardianFactory;
     /** The configuration of every actor system that this node starts. */
     private final BootstrapSetup bootstrap;
 
-    private final ScheduledExecutorService renewal;
+    private final ScheduledExecutorService restartExecutor;
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
-    private final CompletableFuture<Done> begun = new CompletableFuture<>();
+    private final CompletableFuture<Done> started = new CompletableFuture<>();
     private final CompletableFuture<Done> joined = new CompletableFuture<>();
     private ActorSystem<Void> system;
     private int incarnation;
     private int failures;
-    private long bornNs;
+    private long startedNs;
     private boolean closing;
     private boolean nameTaken;
     /** The scheduled start of the next actor system, while none is running. */
-    private ScheduledFuture<?> renewalDue;
+    private ScheduledFuture<?> pendingRestart;
 
-    private Node(NodeSettings settings, BootstrapSetup bootstrap, Life life) {
+    private Node(NodeSettings settings, BootstrapSetup bootstrap, Life guardianFactory) {
         this.settings = settings;
         this.bootstrap = bootstrap;
-        this.life = life;
-        this.renewal = Executors.newSingleThreadScheduledExecutor(Daemons.named("steel-node-renewal"));
+        this.guardianFactory = guardianFactory;
+        this.restartExecutor = Executors.newSingleThreadScheduledExecutor(Daemons.named("steel-node-renewal"));
     }
 
     /**
@@ -97,16 +97,16 @@ public final class Node implements AutoCloseable {
      * @throws IllegalStateException if the journal or port is unavailable, the guardian fails to start, or the cluster
      *     refuses this node
      */
-    public static Node start(NodeSettings settings, Life life) {
+    public static Node start(NodeSettings settings, Life guardianFactory) {
         try {
             Files.createDirectories(settings.dir());
         } catch (IOException e) {
             throw new UncheckedIOException("steel.node.dir " + settings.dir() + " cannot be created", e);
         }
         BootstrapSetup bootstrap = settings.bootstrap();
-        boolean journal = true;
+        boolean journalOpen = true;
         if (settings.roles().contains("control")) {
-            journal = LateJournal.open(settings);
+            journalOpen = LateJournal.open(settings);
             Path jobs = settings.jobs().dir();
             if (settings.jobs().copied()) {
                 bootstrap = settings.bootstrap(JournalRule.copied(jobs, SharedFolder.mark(jobs, System.nanoTime())));
@@ -114,29 +114,29 @@ public final class Node implements AutoCloseable {
                 bootstrap = settings.bootstrap(SharedFolder.mark(jobs, System.nanoTime()));
             }
         }
-        Node node = new Node(settings, bootstrap, life);
+        Node node = new Node(settings, bootstrap, guardianFactory);
         try {
-            node.begin();
+            node.startSystem();
         } catch (RuntimeException e) {
-            node.renewal.shutdownNow();
+            node.restartExecutor.shutdownNow();
             throw new IllegalStateException(
                     "The node's control link at " + settings.host() + ":" + settings.port() + " did not start: "
                             + e.getMessage(),
                     e);
         }
-        if (!journal) {
-            LateJournal.follow(settings.jobs().database(), node::closing, node::onJournals);
+        if (!journalOpen) {
+            LateJournal.retryInBackground(settings.jobs().database(), node::closing, node::onJournalCheck);
         }
-        await(node, node.begun, START_TIMEOUT);
+        await(node, node.started, START_TIMEOUT);
         if (settings.roles().contains("control") && !settings.seedNodes().isEmpty()) {
-            await(node, node.joined, JOIN_PATIENCE);
+            await(node, node.joined, JOIN_TIMEOUT);
         }
         return node;
     }
 
-    private static void await(Node node, CompletableFuture<Done> what, Duration patience) {
+    private static void await(Node node, CompletableFuture<Done> future, Duration timeout) {
         try {
-            what.get(patience.toMillis(), TimeUnit.MILLISECONDS);
+            future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             LOG.info("Node {} is still starting", node.settings.name());
         } catch (InterruptedException e) {
@@ -145,8 +145,8 @@ public final class Node implements AutoCloseable {
             throw new IllegalStateException("interrupted while node " + node.settings.name() + " started", e);
         } catch (ExecutionException e) {
             node.close();
-            String why = e.getCause().getMessage();
-            throw new IllegalStateException(why == null ? e.getCause().toString() : why, e.getCause());
+            String message = e.getCause().getMessage();
+            throw new IllegalStateException(message == null ? e.getCause().toString() : message, e.getCause());
         }
     }
 
@@ -156,11 +156,11 @@ public final class Node implements AutoCloseable {
         public Behavior<Void> aroundStart(TypedActorContext<Void> context, PreStartTarget<Void> target) {
             try {
                 Behavior<Void> next = target.start(context);
-                begun.complete(Done.getInstance());
+                started.complete(Done.getInstance());
                 return next;
             } catch (RuntimeException e) {
-                if (begun.completeExceptionally(e)) {
-                    doNotRenew();
+                if (started.completeExceptionally(e)) {
+                    disableRestarts();
                 }
                 throw e;
             }
@@ -176,11 +176,11 @@ public final class Node implements AutoCloseable {
         return closing;
     }
 
-    private synchronized void doNotRenew() {
+    private synchronized void disableRestarts() {
         closing = true;
     }
 
-    private void onJournals(String refusal) {
+    private void onJournalCheck(String refusal) {
         if (refusal.isEmpty()) {
             joined.complete(Done.getInstance());
         } else if (!joined.completeExceptionally(new IllegalStateException(refusal)) && !closing()) {
@@ -198,14 +198,14 @@ public final class Node implements AutoCloseable {
         system.terminate();
     }
 
-    private synchronized void onAlone() {
+    private synchronized void onLastControlNodeLeft() {
         if (!closing && !nameTaken) {
             LOG.warn("The last control node has left: node {} joins the next one", settings.name());
             system.terminate();
         }
     }
 
-    private synchronized void onTooFew(int quorum) {
+    private synchronized void onQuorumLost(int quorum) {
         if (!closing) {
             LOG.warn(
                     "Control nodes were given up, and fewer than {} are left: node {} leaves this cluster and looks for them",
@@ -215,7 +215,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private synchronized void onApart() {
+    private synchronized void onSeparateCluster() {
         if (!closing) {
             LOG.warn("Other control nodes answer and are in another cluster: node {} joins them", settings.name());
             system.terminate();
@@ -230,26 +230,26 @@ public final class Node implements AutoCloseable {
         return otherProtocol || nameTaken;
     }
 
-    private synchronized void begin() {
+    private synchronized void startSystem() {
         int number = incarnation + 1;
         ActorSystem<Void> next = ActorSystem.create(
-                Behaviors.intercept(Beginning::new, life.guardian(number)),
+                Behaviors.intercept(Beginning::new, guardianFactory.guardian(number)),
                 settings.clusterName(),
                 ActorSystemSetup.create(bootstrap));
         incarnation = number;
         system = next;
         nameTaken = false;
-        bornNs = System.nanoTime();
-        SilentLinks.breakAtEnd(next, renewal);
+        startedNs = System.nanoTime();
+        SilentLinks.abortOnShutdown(next, restartExecutor);
         if (settings.roles().contains("control")) {
-            next.systemActorOf(JournalWatcher.create(this::onJournals), "journal-watcher", Props.empty());
+            next.systemActorOf(JournalWatcher.create(this::onJournalCheck), "journal-watcher", Props.empty());
             int quorum = next.settings().config().getInt(NodeSettings.QUORUM);
-            next.systemActorOf(QuorumWatcher.create(quorum, () -> onTooFew(quorum)), "quorum-watcher", Props.empty());
+            next.systemActorOf(QuorumWatcher.create(quorum, () -> onQuorumLost(quorum)), "quorum-watcher", Props.empty());
             if (quorum > 1) {
-                next.systemActorOf(FoundingWatcher.create(quorum, this::onApart), "founding-watcher", Props.empty());
+                next.systemActorOf(FoundingWatcher.create(quorum, this::onSeparateCluster), "founding-watcher", Props.empty());
             }
         } else {
-            next.systemActorOf(ControlWatcher.create(this::onAlone), "control-watcher", Props.empty());
+            next.systemActorOf(ControlWatcher.create(this::onLastControlNodeLeft), "control-watcher", Props.empty());
         }
         next.systemActorOf(NameWatcher.create(this::onNameTaken), "name-watcher", Props.empty());
         next.systemActorOf(MemberLog.create(number > 1), "member-log", Props.empty());
@@ -258,16 +258,16 @@ public final class Node implements AutoCloseable {
             cluster.manager().tell(new Join(cluster.selfMember().address()));
         }
         LOG.info("Node {} runs at {}, incarnation {}", settings.name(), next.address(), number);
-        next.getWhenTerminated().thenRunAsync(this::ended, renewal).exceptionally(failure -> {
+        next.getWhenTerminated().thenRunAsync(this::onTerminated, restartExecutor).exceptionally(failure -> {
             LOG.error("Handling the termination of the node's actor system failed", failure);
             return null;
         });
     }
 
-    private synchronized void ended() {
+    private synchronized void onTerminated() {
         if (closing) {
             closed.complete(Done.getInstance());
-            renewal.shutdown();
+            restartExecutor.shutdown();
             return;
         }
         if (wasRefused()) {
@@ -276,47 +276,47 @@ public final class Node implements AutoCloseable {
             if (!nameTaken && (known.isEmpty() || known.equals(older.english()))) {
                 JoinRefusals.add(settings.name(), older);
             }
-            renewAfter(REFUSED_PAUSE);
+            restartAfter(REFUSED_RETRY_DELAY);
             return;
         }
-        failures = System.nanoTime() - bornNs < SHORT_LIFE_NS ? failures + 1 : 0;
-        Duration pause = pause();
+        failures = System.nanoTime() - startedNs < MIN_UPTIME_NS ? failures + 1 : 0;
+        Duration backoff = backoff();
         LOG.warn(
                 "Node {} is in no cluster, and tries to join one in {} ms (incarnation {})",
                 settings.name(),
-                pause.toMillis(),
+                backoff.toMillis(),
                 incarnation + 1);
-        renewAfter(pause);
+        restartAfter(backoff);
     }
 
-    private synchronized void renewAfter(Duration pause) {
-        renewalDue = renewal.schedule(this::renew, pause.toMillis(), TimeUnit.MILLISECONDS);
+    private synchronized void restartAfter(Duration backoff) {
+        pendingRestart = restartExecutor.schedule(this::restart, backoff.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private synchronized void renew() {
+    private synchronized void restart() {
         if (closing) {
             closed.complete(Done.getInstance());
-            renewal.shutdown();
+            restartExecutor.shutdown();
             return;
         }
         try {
-            begin();
+            startSystem();
         } catch (RuntimeException e) {
             failures++;
-            Duration pause = pause();
+            Duration backoff = backoff();
             LOG.error(
                     "Node {} cannot start an actor system ({}); next try in {} ms",
                     settings.name(),
                     e.toString(),
-                    pause.toMillis(),
+                    backoff.toMillis(),
                     e);
-            renewAfter(pause);
+            restartAfter(backoff);
         }
     }
 
-    private Duration pause() {
+    private Duration backoff() {
         return Duration.ofMillis(
-                Math.min(LONGEST_PAUSE.toMillis(), FIRST_PAUSE.toMillis() << Math.min(Math.max(0, failures - 1), 10)));
+                Math.min(MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(Math.max(0, failures - 1), 10)));
     }
 
     /** Returns the current actor system, which changes with each restart. */
@@ -340,15 +340,15 @@ public final class Node implements AutoCloseable {
 
     /** Starts to leave the cluster gracefully and shut down. Does not block. */
     public CompletionStage<Done> leave() {
-        ActorSystem<Void> now;
+        ActorSystem<Void> current;
         synchronized (this) {
             closing = true;
-            now = system;
-            if (renewalDue != null && renewalDue.cancel(false)) {
-                renewal.execute(this::renew);
+            current = system;
+            if (pendingRestart != null && pendingRestart.cancel(false)) {
+                restartExecutor.execute(this::restart);
             }
         }
-        CoordinatedShutdown.get(now)
+        CoordinatedShutdown.get(current)
                 .runAll(CoordinatedShutdown.actorSystemTerminateReason())
                 .exceptionally(failure -> {
                     LOG.warn("The node did not leave the cluster cleanly", failure);

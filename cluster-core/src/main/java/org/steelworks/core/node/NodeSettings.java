@@ -57,7 +57,7 @@ public record NodeSettings(
      * The interval at which a non-control node retries its seed nodes. A node that may found the cluster waits longer
      * for an answer; see {@code steel-node.conf}.
      */
-    private static final String ASK_AGAIN = "2s";
+    private static final String JOIN_RETRY_INTERVAL = "2s";
 
     /** The derived Pekko configuration, for use only by {@link Node}. */
     static final class Pekko {
@@ -144,7 +144,7 @@ public record NodeSettings(
                 cluster.getDuration("join-timeout").toMillis() + "ms");
         values.put(QUORUM, controlNodes / 2 + 1);
         if (!roles.contains("control")) {
-            values.put("pekko.cluster.seed-node-timeout", ASK_AGAIN);
+            values.put("pekko.cluster.seed-node-timeout", JOIN_RETRY_INTERVAL);
         }
         values.put(
                 "pekko.cluster.seed-nodes",
@@ -158,9 +158,9 @@ public record NodeSettings(
         return values;
     }
 
-    /** Returns the node name encoded in a member's roles, or {@code otherwise} if there is none. */
-    static String nodeName(Iterable<String> memberRoles, String otherwise) {
-        return behind(NAME_ROLE, memberRoles, otherwise);
+    /** Returns the node name encoded in a member's roles, or {@code fallback} if there is none. */
+    static String nodeName(Iterable<String> memberRoles, String fallback) {
+        return roleValue(NAME_ROLE, memberRoles, fallback);
     }
 
     /**
@@ -168,25 +168,25 @@ public record NodeSettings(
      * name.
      */
     static String journal(Iterable<String> memberRoles) {
-        return behind(JOURNAL_ROLE, memberRoles, "");
+        return roleValue(JOURNAL_ROLE, memberRoles, "");
     }
 
     /** Returns the marker of a control node's jobs folder, or empty if the folder is private to the node. */
     static String folder(Iterable<String> memberRoles) {
-        return behind(FOLDER_ROLE, memberRoles, "");
+        return roleValue(FOLDER_ROLE, memberRoles, "");
     }
 
-    private static String behind(String prefix, Iterable<String> memberRoles, String otherwise) {
+    private static String roleValue(String prefix, Iterable<String> memberRoles, String fallback) {
         for (String role : memberRoles) {
             if (role.startsWith(prefix)) {
                 return role.substring(prefix.length());
             }
         }
-        return otherwise;
+        return fallback;
     }
 
     /** Whether a role is a real one, such as {@code gpu}, rather than encoded metadata. */
-    static boolean isDuty(String role) {
+    static boolean isKnownRole(String role) {
         return KNOWN_ROLES.contains(role);
     }
 
@@ -196,9 +196,9 @@ public record NodeSettings(
     }
 
     /** Returns the setup for a control node whose jobs folder has this marker. */
-    BootstrapSetup bootstrap(String folder) {
+    BootstrapSetup bootstrap(String folderMarker) {
         List<String> marked = new ArrayList<>(pekko.config.getStringList(ROLES));
-        marked.add(FOLDER_ROLE + folder);
+        marked.add(FOLDER_ROLE + folderMarker);
         return BootstrapSetup.create(
                 ConfigFactory.parseMap(Map.of(ROLES, marked)).withFallback(pekko.config));
     }

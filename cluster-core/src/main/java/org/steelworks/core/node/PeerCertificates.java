@@ -31,7 +31,7 @@ import org.steelworks.core.io.RecentMap;
 public final class PeerCertificates implements Extension {
     private static final Logger LOG = LoggerFactory.getLogger(PeerCertificates.class);
     /** Far more addresses than a cluster has members. */
-    private static final int KEPT = 65_536;
+    private static final int MAX_ADDRESSES = 65_536;
 
     private static final AbstractExtensionId<PeerCertificates> ID = new AbstractExtensionId<>() {
         @Override
@@ -43,7 +43,7 @@ public final class PeerCertificates implements Extension {
     private final ExtendedActorSystem system;
     private final Path file;
     private final Set<SSLEngine> engines = Collections.newSetFromMap(new WeakHashMap<>());
-    private final Map<String, MachineCertificate> byAddress = new RecentMap<>(KEPT);
+    private final Map<String, MachineCertificate> byAddress = new RecentMap<>(MAX_ADDRESSES);
     private Revocations revoked = Revocations.NONE;
     private boolean unreadable;
 
@@ -65,13 +65,13 @@ public final class PeerCertificates implements Extension {
     }
 
     /** Records the peer certificate of an outbound connection. */
-    synchronized void answered(SSLSession session) {
+    synchronized void recordPeer(SSLSession session) {
         MachineCertificate.ofPeer(session)
                 .ifPresent(peer -> byAddress.put(session.getPeerHost() + ":" + session.getPeerPort(), peer));
     }
 
     /** Returns the certificate last presented at an address. */
-    synchronized Optional<MachineCertificate> at(Address address) {
+    synchronized Optional<MachineCertificate> certificateAt(Address address) {
         return Optional.ofNullable(byAddress.get(
                 address.getHost().orElse("") + ":" + address.getPort().orElse(0)));
     }
@@ -134,7 +134,7 @@ public final class PeerCertificates implements Extension {
         refresh();
         Cluster cluster = Cluster.get(system);
         for (Member member : cluster.state().getMembers()) {
-            String refusal = at(member.address()).map(this::refusal).orElse("");
+            String refusal = certificateAt(member.address()).map(this::refusal).orElse("");
             if (!refusal.isEmpty() && !member.status().equals(MemberStatus.down())) {
                 LOG.warn("Downing {}: {}", member.address(), refusal);
                 cluster.down(member.address());

@@ -24,7 +24,7 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
      * Identifies the joining side: this key is never sent to peers, and is absent from the local settings passed to a
      * member's check.
      */
-    private static final String OWN = "steel.node.dir";
+    private static final String LOCAL_ONLY_KEY = "steel.node.dir";
     /** Members of older versions read this from every join request, and fail without it. */
     private static final String DOWNING = "pekko.cluster.downing-provider-class";
 
@@ -34,30 +34,30 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
     }
 
     @Override
-    public ConfigValidation check(Config other, Config own) {
-        return own.hasPath(OWN) ? joining(other, own) : member(other, own);
+    public ConfigValidation check(Config remote, Config local) {
+        return local.hasPath(LOCAL_ONLY_KEY) ? joining(remote, local) : checkAsMember(remote, local);
     }
 
-    private static ConfigValidation joining(Config cluster, Config own) {
+    private static ConfigValidation joining(Config cluster, Config local) {
         Reason refusal = ProtocolRule.refusal(
-                text(own, PROTOCOL), text(own, NAME), text(cluster, PROTOCOL), text(cluster, NAME));
+                text(local, PROTOCOL), text(local, NAME), text(cluster, PROTOCOL), text(cluster, NAME));
         if (refusal.isEmpty()) {
             return Valid.getInstance();
         }
-        JoinRefusals.add(text(own, NAME), refusal);
+        JoinRefusals.add(text(local, NAME), refusal);
         return invalid(refusal.english());
     }
 
-    private static ConfigValidation member(Config joining, Config own) {
+    private static ConfigValidation checkAsMember(Config joining, Config local) {
         if (!joining.hasPath(PROTOCOL)) {
             String refusal = "it runs a version of steel without protocol numbers, which does not report its name, and"
-                    + " this cluster speaks protocol " + text(own, PROTOCOL)
+                    + " this cluster speaks protocol " + text(local, PROTOCOL)
                     + ": run the same version on the machine that cannot join";
             JoinRefusals.add("of an older version", Reason.plain(refusal));
             return invalid(refusal);
         }
         Reason refusal = ProtocolRule.refusal(
-                text(joining, PROTOCOL), text(joining, NAME), text(own, PROTOCOL), text(own, NAME));
+                text(joining, PROTOCOL), text(joining, NAME), text(local, PROTOCOL), text(local, NAME));
         if (!refusal.isEmpty()) {
             JoinRefusals.add(text(joining, NAME), refusal);
         }
@@ -68,7 +68,7 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
         return config.hasPath(key) ? config.getString(key) : "";
     }
 
-    private static ConfigValidation invalid(String why) {
-        return new Invalid(CollectionConverters.asScala(List.of(why)).toSeq());
+    private static ConfigValidation invalid(String message) {
+        return new Invalid(CollectionConverters.asScala(List.of(message)).toSeq());
     }
 }

@@ -30,9 +30,9 @@ final class QuorumWatcher {
      * Watches the cluster of the actor's own system.
      *
      * @param quorum the number of control nodes that the cluster needs
-     * @param tooFew called once when the quorum is lost
+     * @param onQuorumLost called once when the quorum is lost
      */
-    static Behavior<Command> create(int quorum, Runnable tooFew) {
+    static Behavior<Command> create(int quorum, Runnable onQuorumLost) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             Cluster cluster = Cluster.get(context.getSystem());
             cluster.subscriptions()
@@ -48,9 +48,9 @@ final class QuorumWatcher {
                         }
                         return Behaviors.same();
                     })
-                    .onMessage(Look.class, look -> {
-                        if (controls(cluster) < quorum) {
-                            tooFew.run();
+                    .onMessage(Look.class, check -> {
+                        if (countControlNodes(cluster) < quorum) {
+                            onQuorumLost.run();
                             return Behaviors.ignore();
                         }
                         return Behaviors.same();
@@ -59,7 +59,7 @@ final class QuorumWatcher {
         }));
     }
 
-    private static long controls(Cluster cluster) {
+    private static long countControlNodes(Cluster cluster) {
         return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
                 .filter(member -> member.hasRole("control"))
                 .count();

@@ -17,27 +17,27 @@ final class SharedFolder {
     static final String MARK = ".steel-folder";
 
     private static final int MARK_LENGTH = 16;
-    private static final long WRITTEN_WITHIN_NS = TimeUnit.SECONDS.toNanos(5);
-    private static final long LOOK_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long WRITE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private SharedFolder() {}
 
     /**
      * Reads the folder's marker, creating it if needed.
      *
-     * @param own a unique value to use for a new marker
+     * @param candidate a unique value to use for a new marker
      * @throws UncheckedIOException if the folder cannot be used
      */
-    static String mark(Path folder, long own) {
+    static String mark(Path folder, long candidate) {
         Path file = folder.resolve(MARK);
         try {
             Files.createDirectories(folder);
-            String text = "%016x".formatted(own);
+            String text = "%016x".formatted(candidate);
             try {
                 Files.writeString(file, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
                 return text;
             } catch (FileAlreadyExistsException e) {
-                return written(file);
+                return awaitMarker(file);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(
@@ -48,8 +48,8 @@ final class SharedFolder {
     }
 
     /** Reads the marker, waiting in case another node is still writing it. */
-    private static String written(Path file) throws IOException {
-        long deadline = System.nanoTime() + WRITTEN_WITHIN_NS;
+    private static String awaitMarker(Path file) throws IOException {
+        long deadline = System.nanoTime() + WRITE_TIMEOUT_NS;
         while (true) {
             String text = Files.readString(file).strip();
             if (text.length() == MARK_LENGTH) {
@@ -58,7 +58,7 @@ final class SharedFolder {
             if (System.nanoTime() - deadline >= 0) {
                 throw new IOException(file + " is incomplete: delete it");
             }
-            LockSupport.parkNanos(LOOK_AGAIN_NS);
+            LockSupport.parkNanos(POLL_INTERVAL_NS);
         }
     }
 }

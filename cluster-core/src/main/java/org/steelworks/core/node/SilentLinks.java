@@ -15,28 +15,28 @@ import org.apache.pekko.io.TcpMessage;
  * its side, which a disconnected, powered-off or frozen machine never does.
  */
 record SilentLinks(ActorSystem<?> system, ScheduledExecutorService timer) {
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
     private static final String CONNECTIONS = "/system/IO-TCP/selectors/*/*";
 
     /** Aborts the connections that are still open 5 s after termination begins. */
-    static void breakAtEnd(ActorSystem<?> system, ScheduledExecutorService timer) {
+    static void abortOnShutdown(ActorSystem<?> system, ScheduledExecutorService timer) {
         SilentLinks links = new SilentLinks(system, timer);
         CoordinatedShutdown.get(system)
                 .addTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate(), "silent-links", () -> {
-                    links.later();
+                    links.scheduleAbort();
                     return CompletableFuture.completedFuture(Done.getInstance());
                 });
     }
 
-    private void later() {
-        var unused = timer.schedule(this::breakThem, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+    private void scheduleAbort() {
+        var unused = timer.schedule(this::abortConnections, GRACE_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private void breakThem() {
+    private void abortConnections() {
         if (system.getWhenTerminated().toCompletableFuture().isDone()) {
             return;
         }
         system.classicSystem().actorSelection(CONNECTIONS).tell(TcpMessage.abort(), ActorRef.noSender());
-        later();
+        scheduleAbort();
     }
 }

@@ -123,7 +123,7 @@ public record RunSetup(
 
     /** Whether every worker needs the initial weights at each step, as a reference model or as LoRA's frozen base. */
     public boolean needsStart() {
-        return (objective != null && objective.needsStart()) || model.hasLora();
+        return (objective != null && objective.needsStartingWeights()) || model.hasLora();
     }
 
     /** Returns the number of elements in one sample. */

@@ -15,12 +15,12 @@ import org.steelworks.core.spec.ClusterSpec.OtherMachines;
  */
 final class ChapterRule {
     /** How long to wait for a worker with the run's fingerprint if a new chapter was requested. */
-    static final long ASKED_NS = 2_000_000_000L;
+    static final long REQUESTED_WAIT_NS = 2_000_000_000L;
     /**
      * The wait under {@code cluster.other_machines: chapter} without a request. It is longer because a machine may be
      * rebooting.
      */
-    static final long UNASKED_NS = 60_000_000_000L;
+    static final long AUTOMATIC_WAIT_NS = 60_000_000_000L;
 
     /** The outcome of the rule. */
     sealed interface Decision {
@@ -38,38 +38,38 @@ final class ChapterRule {
     /**
      * Decides whether to begin a new chapter.
      *
-     * @param asked whether a new chapter was requested
-     * @param own the number of available workers with the run's fingerprint
+     * @param requested whether a new chapter was requested
+     * @param matchingWorkers the number of available workers with the run's fingerprint
      * @param others the fingerprints of the refused workers, in order of arrival
-     * @param aloneNs how long only refused workers have been available
+     * @param noMatchNs how long only refused workers have been available
      */
-    static Decision decide(boolean asked, OtherMachines recipe, int own, List<Fingerprint> others, long aloneNs) {
+    static Decision decide(boolean requested, OtherMachines policy, int matchingWorkers, List<Fingerprint> others, long noMatchNs) {
         if (others.isEmpty()) {
             return new Stay(ReasonCode.NO_OTHER_FINGERPRINT.of());
         }
-        if (!asked && recipe == OtherMachines.WAIT) {
+        if (!requested && policy == OtherMachines.WAIT) {
             return new Stay(ReasonCode.CHAPTER_POSSIBLE.of());
         }
-        long patienceNs = asked ? ASKED_NS : UNASKED_NS;
-        if (own > 0) {
+        long waitNs = requested ? REQUESTED_WAIT_NS : AUTOMATIC_WAIT_NS;
+        if (matchingWorkers > 0) {
             return new Stay(ReasonCode.CHAPTER_NOT_NEEDED.of());
         }
-        if (aloneNs < patienceNs) {
-            return new Stay(ReasonCode.CHAPTER_PENDING.of(patienceNs / 1_000_000_000));
+        if (noMatchNs < waitNs) {
+            return new Stay(ReasonCode.CHAPTER_PENDING.of(waitNs / 1_000_000_000));
         }
-        Fingerprint most = mostCommon(others);
+        Fingerprint best = mostCommon(others);
         return new Begin(
-                most, (asked ? ReasonCode.CHAPTER_ASKED : ReasonCode.CHAPTER_BY_RECIPE).of(patienceNs / 1_000_000_000));
+                best, (requested ? ReasonCode.CHAPTER_ASKED : ReasonCode.CHAPTER_BY_RECIPE).of(waitNs / 1_000_000_000));
     }
 
     /** Returns the most common fingerprint. Ties go to the earliest. */
     private static Fingerprint mostCommon(List<Fingerprint> others) {
         Map<Fingerprint, Integer> counts = new LinkedHashMap<>();
         others.forEach(other -> counts.merge(other, 1, Integer::sum));
-        Fingerprint most = others.get(0);
-        for (Map.Entry<Fingerprint, Integer> one : counts.entrySet()) {
-            most = one.getValue() > counts.get(most) ? one.getKey() : most;
+        Fingerprint best = others.get(0);
+        for (Map.Entry<Fingerprint, Integer> entry : counts.entrySet()) {
+            best = entry.getValue() > counts.get(best) ? entry.getKey() : best;
         }
-        return most;
+        return best;
     }
 }

@@ -20,12 +20,12 @@ final class Chapters {
     private final RunPorts ports;
     private final ActorContext<RunCoordinator.Command> context;
     private final Consumer<RunDriver.Step> journal;
-    private final Strangers strangers;
+    private final Strangers mismatchedWorkers;
     /** Whether the run had a worker before this coordinator started. */
     private final boolean resumed;
 
     private Chapter chapter;
-    private boolean turning;
+    private boolean switching;
 
     /** A rollback that is recorded in the run folder but has not started, or null. */
     private Doubt inherited;
@@ -41,8 +41,8 @@ final class Chapters {
         this.ports = ports;
         this.context = context;
         this.journal = journal;
-        this.strangers = new Strangers(assignment);
-        this.chapter = ofFolder(journalled, found.chapter());
+        this.mismatchedWorkers = new Strangers(assignment);
+        this.chapter = reconcile(journalled, found.chapter());
         this.resumed = chapter.fingerprint() != null || found.recorded() > 0;
         this.inherited = found.doubt();
         if (chapter.fingerprint() != null) {
@@ -68,16 +68,16 @@ final class Chapters {
      * Reconciles the two sources. The folder takes precedence because it may have been copied from elsewhere. The
      * journal supplies the fingerprint until there is a checkpoint.
      */
-    private Chapter ofFolder(Chapter journalled, Chapter found) {
+    private Chapter reconcile(Chapter journalled, Chapter found) {
         boolean same = journalled.number() == found.number() && journalled.step() == found.step();
         Chapter known = found.fingerprint() == null && same ? journalled : found;
         if (known.fingerprint() != null && !known.equals(journalled)) {
-            journal.accept(new RunDriver.Step(begun(known), () -> {}));
+            journal.accept(new RunDriver.Step(beginEvent(known), () -> {}));
         }
         return known;
     }
 
-    private RunEvent begun(Chapter known) {
+    private RunEvent beginEvent(Chapter known) {
         return known.number() == 1
                 ? new RunEvent.FingerprintTaken(assignment.fence(), known.fingerprint())
                 : new RunEvent.ChapterBegun(assignment.fence(), known);
@@ -93,16 +93,16 @@ final class Chapters {
      */
     RunSetup setup() {
         RunSetup current = assignment.setup().matching(chapter.fingerprint());
-        return resumed && strangers.asked() ? current.with(current.arithmetic().inRequestedChapter()) : current;
+        return resumed && mismatchedWorkers.chapterRequested() ? current.with(current.arithmetic().inRequestedChapter()) : current;
     }
 
     /** Whether storage is switching to a new chapter. No worker joins until it has finished. */
-    boolean isTurning() {
-        return turning;
+    boolean isSwitching() {
+        return switching;
     }
 
-    Strangers strangers() {
-        return strangers;
+    Strangers mismatchedWorkers() {
+        return mismatchedWorkers;
     }
 
     /** How a worker's fingerprint differs from the chapter's. The first worker of a run sets the fingerprint. */
@@ -110,18 +110,18 @@ final class Chapters {
         if (chapter.fingerprint() != null) {
             return chapter.fingerprint().mismatch(offered);
         }
-        if (strangers.asked() && hasRecordedSteps) {
+        if (mismatchedWorkers.chapterRequested() && hasRecordedSteps) {
             return Optional.of(ReasonCode.FINGERPRINT_UNKNOWN.of());
         }
         chapter = new Chapter(chapter.number(), chapter.step(), offered, chapter.differs());
-        journal.accept(new RunDriver.Step(begun(chapter), () -> {}));
+        journal.accept(new RunDriver.Step(beginEvent(chapter), () -> {}));
         return Optional.empty();
     }
 
     /** Starts a chapter at the last trusted state. */
     void rollBack(Doubt doubt) {
-        turn(
-                ports.distrust(chapter, doubt.trusted(), doubt.reason().english()),
+        switchChapter(
+                ports.rollBack(chapter, doubt.trusted(), doubt.reason().english()),
                 ReasonCode.STEPS_RECOMPUTED.of(),
                 "rolling back to a trusted checkpoint");
     }
@@ -129,31 +129,31 @@ final class Chapters {
     /**
      * Starts a chapter with the refused workers if {@link ChapterRule} allows it.
      *
-     * @param own workers that have the current fingerprint
+     * @param matchingWorkers workers that have the current fingerprint
      */
-    void turnToStrangers(int own, long nowNs) {
-        if (strangers.decide(own, nowNs) instanceof ChapterRule.Begin begin) {
-            turn(ports.beginChapter(chapter, begin.fingerprint()), begin.reason(), "beginning a new chapter");
+    void switchFingerprintIfAllowed(int matchingWorkers, long nowNs) {
+        if (mismatchedWorkers.decide(matchingWorkers, nowNs) instanceof ChapterRule.Begin begin) {
+            switchChapter(ports.beginChapter(chapter, begin.fingerprint()), begin.reason(), "beginning a new chapter");
         }
     }
 
-    private void turn(CompletionStage<Chapter> files, Reason why, String doing) {
-        turning = true;
+    private void switchChapter(CompletionStage<Chapter> stage, Reason reason, String operation) {
+        switching = true;
         context.pipeToSelf(
-                files,
+                stage,
                 (next, failure) -> failure == null
-                        ? new RunCoordinator.ChapterBegun(next, why)
-                        : new RunCoordinator.FilesFailed(doing, failure));
+                        ? new RunCoordinator.ChapterBegun(next, reason)
+                        : new RunCoordinator.FilesFailed(operation, failure));
     }
 
-    /** Journals a chapter that storage has begun, and runs {@code then} once the event is durable. */
-    void onBegun(Chapter next, Runnable then) {
+    /** Journals a chapter that storage has begun, and runs {@code onDurable} once the event is durable. */
+    void onBegun(Chapter next, Runnable onDurable) {
         chapter = next;
-        journal.accept(new RunDriver.Step(begun(next), () -> {
-            turning = false;
-            strangers.settled();
-            strangers.clear();
-            then.run();
+        journal.accept(new RunDriver.Step(beginEvent(next), () -> {
+            switching = false;
+            mismatchedWorkers.clearRequest();
+            mismatchedWorkers.clear();
+            onDurable.run();
         }));
     }
 }

@@ -39,7 +39,7 @@ final class CoordinatorHost implements RunPorts.Host {
     }
 
     @Override
-    public void publishFailed(long step, Reason why) {
-        self.tell(new RunCoordinator.CheckpointFailed(step, why));
+    public void publishFailed(long step, Reason reason) {
+        self.tell(new RunCoordinator.CheckpointFailed(step, reason));
     }
 }

@@ -48,20 +48,20 @@ final class DataWaits {
 
     /** Returns a copy of the step whose data wait is the longest of any member. */
     StableStep record(StableStep step) {
-        long longest = Math.max(step.blocksWaitNs(), waitsNs.getOrDefault(step.step(), 0L));
+        long maxWaitNs = Math.max(step.blocksWaitNs(), waitsNs.getOrDefault(step.step(), 0L));
         waitsNs.headMap(step.step(), true).clear();
         if (step.durationNs() > 0) {
             steps++;
             stepsNs += step.durationNs();
-            waitedNs += Math.min(longest, step.durationNs());
+            waitedNs += Math.min(maxWaitNs, step.durationNs());
         }
         if (steps >= WINDOW_STEPS && stepsNs >= WINDOW_NS) {
-            judge(step.step());
+            evaluateWindow(step.step());
         }
-        return new StableStep(step.decision(), step.durationNs(), longest);
+        return new StableStep(step.decision(), step.durationNs(), maxWaitNs);
     }
 
-    private void judge(long step) {
+    private void evaluateWindow(long step) {
         long percent = 100 * waitedNs / stepsNs;
         if (slow ? percent < STEADY_PERCENT : percent >= SLOW_PERCENT) {
             slow = !slow;

@@ -32,8 +32,8 @@ public record RunAssignment(
         long fence,
         ClusterSpec.OtherMachines otherMachines,
         boolean newChapter) {
-    public RunAssignment withNewChapter(boolean asked) {
-        return new RunAssignment(setup, plan, workers, fence, otherMachines, asked);
+    public RunAssignment withNewChapter(boolean requested) {
+        return new RunAssignment(setup, plan, workers, fence, otherMachines, requested);
     }
 
     /** Returns a copy that never switches to workers with another fingerprint. */

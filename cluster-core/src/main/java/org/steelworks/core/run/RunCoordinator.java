@@ -107,9 +107,9 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private final RunFeed feed;
     private final ActorRef<RunUpdate> parent;
     private final Clock clock;
-    private RunDriver life;
-    private RunUpdate last;
-    private boolean over;
+    private RunDriver driver;
+    private RunUpdate finalUpdate;
+    private boolean resultSent;
 
     private RunCoordinator(
             ActorContext<Command> context,
@@ -182,32 +182,32 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(Begin.class, this::onBegin)
                 .onCommand(Opened.class, this::onOpened)
                 .onCommand(Closed.class, this::onClosed)
-                .onCommand(command -> life == null && last == null, (state, command) -> Effect()
+                .onCommand(command -> driver == null && finalUpdate == null, (state, command) -> Effect()
                         .stash())
-                .onCommand(command -> life == null || last != null, this::onAfterEnd)
+                .onCommand(command -> driver == null || finalUpdate != null, this::onAfterEnd)
                 .onCommand(Asked.class, this::onAsked)
-                .onCommand(GetStatus.class, (state, get) -> Effect().reply(get.replyTo(), life.status()))
-                .onCommand(Slots.class, (state, slots) -> after(() -> life.onSlots(slots.present())))
-                .onCommand(Told.class, (state, told) -> after(() -> life.onTold(told.message())))
-                .onCommand(DataWait.class, (state, data) -> after(() -> life.onDataWait()))
-                .onCommand(FeedMoved.class, (state, moved) -> after(() -> life.onFeedMoved(moved.reason())))
+                .onCommand(GetStatus.class, (state, get) -> Effect().reply(get.replyTo(), driver.status()))
+                .onCommand(Slots.class, (state, slots) -> process(() -> driver.onSlots(slots.present())))
+                .onCommand(Told.class, (state, slotMessage) -> process(() -> driver.onSlotMessage(slotMessage.message())))
+                .onCommand(DataWait.class, (state, data) -> process(() -> driver.onDataWait()))
+                .onCommand(FeedMoved.class, (state, moved) -> process(() -> driver.onFeedMoved(moved.reason())))
                 .onCommand(
-                        DataPlaced.class, (state, data) -> after(() -> life.onDataPlaced(data.place(), data.effect())))
-                .onCommand(Recorded.class, (state, recorded) -> after(() -> life.onRecorded(recorded.outcome())))
+                        DataPlaced.class, (state, data) -> process(() -> driver.onDataPlaced(data.place(), data.effect())))
+                .onCommand(Recorded.class, (state, recorded) -> process(() -> driver.onRecorded(recorded.outcome())))
                 .onCommand(
                         ChapterBegun.class,
-                        (state, begun) -> after(() -> life.onChapter(begun.chapter(), begun.reason())))
-                .onCommand(BaseFound.class, (state, base) -> after(() -> life.onBaseFound(base.found())))
-                .onCommand(FeedFailed.class, (state, failed) -> after(() -> life.onFeedFailed(failed.reason())))
-                .onCommand(ShardDamaged.class, (state, damaged) -> after(() -> life.onShardDamaged(damaged.reason())))
-                .onCommand(FilesWait.class, (state, files) -> after(() -> life.onFilesWait(files.reason())))
-                .onCommand(CheckpointStored.class, (state, done) -> after(() -> life.onStored(done.step())))
-                .onCommand(CheckpointPublished.class, (state, done) -> after(() -> life.onPublished(done.step())))
+                        (state, begun) -> process(() -> driver.onChapter(begun.chapter(), begun.reason())))
+                .onCommand(BaseFound.class, (state, base) -> process(() -> driver.onBaseFound(base.found())))
+                .onCommand(FeedFailed.class, (state, failed) -> process(() -> driver.onFeedFailed(failed.reason())))
+                .onCommand(ShardDamaged.class, (state, damaged) -> process(() -> driver.onShardDamaged(damaged.reason())))
+                .onCommand(FilesWait.class, (state, files) -> process(() -> driver.onFilesWait(files.reason())))
+                .onCommand(CheckpointStored.class, (state, done) -> process(() -> driver.onStored(done.step())))
+                .onCommand(CheckpointPublished.class, (state, done) -> process(() -> driver.onPublished(done.step())))
                 .onCommand(
                         CheckpointFailed.class,
-                        (state, failed) -> after(() -> life.onPublishFailed(failed.step(), failed.why())))
-                .onCommand(Tick.class, (state, tick) -> after(() -> life.onTick()))
-                .onCommand(Flush.class, (state, flush) -> after(() -> {}))
+                        (state, failed) -> process(() -> driver.onPublishFailed(failed.step(), failed.why())))
+                .onCommand(Tick.class, (state, tick) -> process(() -> driver.onTick()))
+                .onCommand(Flush.class, (state, flush) -> process(() -> {}))
                 .onCommand(FilesFailed.class, this::onFilesFailed)
                 .build();
     }
@@ -216,12 +216,12 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private Effect<RunEvent, RunState> onBegin(RunState state, Begin begin) {
         if (state.fence() > assignment.fence()) {
-            last = new RunUpdate.Failed(
+            finalUpdate = new RunUpdate.Failed(
                     0,
                     "run " + run() + " was taken over by a scheduler with fencing number " + state.fence()
                             + ", this one has " + assignment.fence());
-            parent.tell(last);
-            over = true;
+            parent.tell(finalUpdate);
+            resultSent = true;
             return Effect().none().thenUnstashAll();
         }
         List<RunEvent> events = new ArrayList<>();
@@ -233,31 +233,31 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
             events.add(new RunEvent.Ended(assignment.fence(), ended.step(), false, ""));
         }
         events.add(new RunEvent.Started(assignment.fence(), clock.millis()));
-        return Effect().persist(events).thenRun(now -> {
+        return Effect().persist(events).thenRun(newState -> {
             context.getLog()
                     .info(
                             "coordinator of run {} started with fencing number {}, generation {}",
                             run(),
-                            now.fence(),
-                            now.plan() == null ? 0 : now.plan().generation().number());
+                            newState.fence(),
+                            newState.plan() == null ? 0 : newState.plan().generation().number());
             context.pipeToSelf(ports.open(), Opened::new);
         });
     }
 
     private Effect<RunEvent, RunState> onOpened(RunState state, Opened opened) {
         if (opened.failure() != null) {
-            last = new RunUpdate.Failed(
+            finalUpdate = new RunUpdate.Failed(
                     0, "the files of run " + run() + " cannot be opened: " + message(opened.failure()));
-            return Effect().none().thenRun(now -> close()).thenUnstashAll();
+            return Effect().none().thenRun(newState -> close()).thenUnstashAll();
         }
         long lastStep = assignment.plan().lastStep();
         if (state.ended() != null && state.ended().completed() && state.ended().step() >= lastStep) {
-            last = new RunUpdate.Finished(state.ended().step());
-            return Effect().none().thenRun(now -> close()).thenUnstashAll();
+            finalUpdate = new RunUpdate.Finished(state.ended().step());
+            return Effect().none().thenRun(newState -> close()).thenUnstashAll();
         }
         ActorRef<SlotProtocol.FromSlot> slots = context.messageAdapter(SlotProtocol.FromSlot.class, Told::new);
         ports.start(new CoordinatorHost(context));
-        life = new RunDriver(assignment, state, opened.history(), ports, feed, parent, slots, context);
+        driver = new RunDriver(assignment, state, opened.history(), ports, feed, parent, slots, context);
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, listing -> new Slots(listing.getAllServiceInstances(SlotProtocol.KEY)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
@@ -269,9 +269,9 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private Effect<RunEvent, RunState> onAsked(RunState state, Asked asked) {
         if (asked.command() instanceof RunCommand.Scale scale) {
-            return after(() -> life.onScale(scale.workers()));
+            return process(() -> driver.onScale(scale.workers()));
         }
-        return after(asked.command() instanceof RunCommand.Stop ? life::onStop : life::onSuspend);
+        return process(asked.command() instanceof RunCommand.Stop ? driver::onStop : driver::onSuspend);
     }
 
     private Effect<RunEvent, RunState> onFilesFailed(RunState state, FilesFailed failed) {
@@ -280,10 +280,10 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     }
 
     /** Passes an input to the driver, persists the resulting events, and only then runs their side effects. */
-    private Effect<RunEvent, RunState> after(Runnable input) {
+    private Effect<RunEvent, RunState> process(Runnable input) {
         input.run();
-        life.settle();
-        List<RunDriver.Step> steps = life.takeSteps();
+        driver.publishChanges();
+        List<RunDriver.Step> steps = driver.takeJournalWrites();
         if (steps.isEmpty()) {
             return Effect().none();
         }
@@ -291,11 +291,11 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         steps.forEach(step -> events.add(step.event()));
         return Effect().persist(events).thenRun(state -> {
             steps.forEach(step -> step.then().run());
-            life.settle();
+            driver.publishChanges();
             if (state.ended() != null) {
-                last = life.result();
+                finalUpdate = driver.result();
                 close();
-            } else if (life.hasSteps()) {
+            } else if (driver.hasJournalWrites()) {
                 context.getSelf().tell(new Flush());
             }
         });
@@ -309,12 +309,12 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     }
 
     private Effect<RunEvent, RunState> onClosed(RunState state, Closed closed) {
-        if (closed.failure() != null && !(last instanceof RunUpdate.Failed)) {
+        if (closed.failure() != null && !(finalUpdate instanceof RunUpdate.Failed)) {
             throw new IllegalStateException(
                     "run " + run() + ": closing its files failed: " + message(closed.failure()), closed.failure());
         }
-        over = true;
-        parent.tell(last);
+        resultSent = true;
+        parent.tell(finalUpdate);
         return Effect().none();
     }
 
@@ -322,12 +322,12 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
      * Handles messages after the run has ended: releases slots that accept a claim late, and repeats the final result.
      */
     private Effect<RunEvent, RunState> onAfterEnd(RunState state, Command command) {
-        if (command instanceof Told told && told.message() instanceof SlotProtocol.Claimed claimed) {
+        if (command instanceof Told slotMessage && slotMessage.message() instanceof SlotProtocol.Claimed claimed) {
             claimed.slot().tell(new SlotProtocol.Release(run(), "the run has ended"));
-        } else if (command instanceof Asked && over) {
-            parent.tell(last);
-        } else if (command instanceof GetStatus get && life != null) {
-            get.replyTo().tell(life.status());
+        } else if (command instanceof Asked && resultSent) {
+            parent.tell(finalUpdate);
+        } else if (command instanceof GetStatus get && driver != null) {
+            get.replyTo().tell(driver.status());
         }
         return Effect().none();
     }

@@ -37,7 +37,7 @@ final class RunDriver implements CoordinatorPort {
     /** The shorter grace period on node shutdown. The node's own workers either register at once or have no state. */
     private static final long SUSPEND_GRACE_NS = 1_500_000_000L;
     /** The delay before a lack of workers is reported, since forming a generation briefly passes through that state. */
-    private static final long WAITING_TOLD_NS = 2_000_000_000L;
+    private static final long WAITING_REPORT_DELAY_NS = 2_000_000_000L;
 
     /** An event to journal, and the action to run once it is durable. */
     record Step(RunEvent event, Runnable then) {}
@@ -57,20 +57,20 @@ final class RunDriver implements CoordinatorPort {
     private final Chapters chapters;
     private final WorkerRoster roster;
 
-    private GenerationPlan journalNext;
-    private int placing;
-    private long handedOver;
-    private long durable;
-    private long servedNumber;
-    private boolean stopAsked;
-    private boolean stopWaits;
-    private boolean suspends;
+    private GenerationPlan pendingPlan;
+    private int pendingPlacements;
+    private long submittedStep;
+    private long durableStep;
+    private long servedGeneration;
+    private boolean stopRequested;
+    private boolean stopPending;
+    private boolean suspending;
     private long withoutWorkersNs = -1;
     private Reason damage = Reason.NONE;
     private Reason filesWait = Reason.NONE;
-    private Reason waitingTold = Reason.NONE;
+    private Reason reportedWait = Reason.NONE;
     private RunUpdate result;
-    private RunUpdate.Regrouped groupTold;
+    private RunUpdate.Regrouped reportedGroup;
 
     RunDriver(
             RunAssignment assignment,
@@ -90,11 +90,11 @@ final class RunDriver implements CoordinatorPort {
         this.log = context.getLog();
         this.startNs = nowNs();
         this.chapters = new Chapters(assignment, state.chapter(), history, ports, context, steps::add);
-        this.handedOver = history.recorded();
-        this.durable = history.recorded();
+        this.submittedStep = history.recorded();
+        this.durableStep = history.recorded();
         this.machine = new CoordinatorMachine(assignment.plan(), this, history.recorded(), history.published());
         this.roster = new WorkerRoster(assignment, slots, machine, chapters, inbox, this::event, log);
-        this.stopAsked = state.stopRequested();
+        this.stopRequested = state.stopRequested();
         if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
             machine.takeover().recover(state.plan(), state.stopRequested(), feedMoved);
@@ -103,12 +103,12 @@ final class RunDriver implements CoordinatorPort {
         if (history.validationMissing()) {
             machine.takeover().validationMissing(history.recorded());
         }
-        this.stopWaits = state.stopRequested();
+        this.stopPending = state.stopRequested();
         if (history.recorded() > 0) {
             parent.tell(new RunUpdate.Continues(history.recorded(), 0));
         }
         if (!feed.reason().isEmpty()) {
-            event(fed(feed.reason()));
+            event(feedNotice(feed.reason()));
         }
     }
 
@@ -118,11 +118,11 @@ final class RunDriver implements CoordinatorPort {
 
     // ---- queries from the actor
 
-    boolean hasSteps() {
+    boolean hasJournalWrites() {
         return !steps.isEmpty();
     }
 
-    List<Step> takeSteps() {
+    List<Step> takeJournalWrites() {
         List<Step> taken = List.copyOf(steps);
         steps.clear();
         return taken;
@@ -143,26 +143,26 @@ final class RunDriver implements CoordinatorPort {
                 slots.heldCount(),
                 Math.max(0, machine.accepted()),
                 assignment.setup().train().device().key(),
-                !waitingTold.isEmpty() ? waitingTold.english() : plan == null ? "waiting for workers" : plan.reason());
+                !reportedWait.isEmpty() ? reportedWait.english() : plan == null ? "waiting for workers" : plan.reason());
     }
 
     /** Publishes changes to the feed, storage and parent. Called after each input. */
-    void settle() {
+    void publishChanges() {
         GenerationPlan plan = machine.plan();
-        boolean inForce = machine.phase() == CoordinatorMachine.Phase.FORMING
+        boolean active = machine.phase() == CoordinatorMachine.Phase.FORMING
                 || machine.phase() == CoordinatorMachine.Phase.RUNNING;
-        if (plan != null && inForce && servedNumber != plan.generation().number()) {
-            servedNumber = plan.generation().number();
-            waits.generation(servedNumber);
+        if (plan != null && active && servedGeneration != plan.generation().number()) {
+            servedGeneration = plan.generation().number();
+            waits.generation(servedGeneration);
             ports.generation(plan, chapters.current().fingerprint(), slots.peakFlops());
             ActorRef<RunCoordinator.Command> self = context.getSelf();
             feed.serve(run, plan, endpoints(plan), reason -> self.tell(new RunCoordinator.FeedFailed(reason)));
         }
-        tellWaiting();
-        tellGroup();
+        reportWaiting();
+        reportGroup();
     }
 
-    private void tellGroup() {
+    private void reportGroup() {
         GenerationPlan plan = machine.plan();
         List<String> members = plan == null
                 ? List.of()
@@ -174,15 +174,15 @@ final class RunDriver implements CoordinatorPort {
                 plan == null ? 0 : plan.generation().number(),
                 members,
                 assignment.setup().train().device().key());
-        if (result == null && !now.equals(groupTold)) {
-            groupTold = now;
+        if (result == null && !now.equals(reportedGroup)) {
+            reportedGroup = now;
             parent.tell(now);
         }
     }
 
     /** Reports the recorded steps that the run loses by continuing from {@code step}. */
-    private void rollBackTo(long step) {
-        long reached = machine.accepted() < 0 ? durable : machine.accepted();
+    private void reportRollback(long step) {
+        long reached = machine.accepted() < 0 ? durableStep : machine.accepted();
         if (reached > step) {
             event(RunNotice.of(
                     RunNotice.Type.ROLLBACK,
@@ -194,27 +194,27 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    private int needed() {
+    private int requiredWorkers() {
         return machine.plan() == null
                 ? Math.min(assignment.plan().minWorkers(), assignment.plan().leaves())
                 : 1;
     }
 
-    private void tellWaiting() {
+    private void reportWaiting() {
         long now = nowNs();
         if (result != null || machine.phase() != CoordinatorMachine.Phase.WAITING) {
             withoutWorkersNs = -1;
         } else if (withoutWorkersNs < 0) {
             withoutWorkersNs = now;
         }
-        boolean alone = withoutWorkersNs >= 0 && now - withoutWorkersNs >= WAITING_TOLD_NS;
-        Reason why = !filesWait.isEmpty() ? filesWait : machine.trouble();
-        if (why.isEmpty() && alone) {
-            why = slots.waitingFor(needed());
+        boolean lacksWorkers = withoutWorkersNs >= 0 && now - withoutWorkersNs >= WAITING_REPORT_DELAY_NS;
+        Reason reason = !filesWait.isEmpty() ? filesWait : machine.trouble();
+        if (reason.isEmpty() && lacksWorkers) {
+            reason = slots.waitingFor(requiredWorkers());
         }
-        if (!why.equals(waitingTold)) {
-            waitingTold = why;
-            parent.tell(new RunUpdate.Waiting(why));
+        if (!reason.equals(reportedWait)) {
+            reportedWait = reason;
+            parent.tell(new RunUpdate.Waiting(reason));
         }
     }
 
@@ -228,22 +228,22 @@ final class RunDriver implements CoordinatorPort {
         roster.onScale(workers);
     }
 
-    void onTold(SlotProtocol.FromSlot message) {
+    void onSlotMessage(SlotProtocol.FromSlot message) {
         if (!(message instanceof SlotProtocol.Heard heard)) {
-            roster.onTold(message);
+            roster.onSlotMessage(message);
         } else if (slots.held(heard.slot())) {
-            onHeard(heard.slot(), heard.message());
+            onWorkerMessage(heard.slot(), heard.message());
         }
     }
 
-    private void onHeard(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) {
+    private void onWorkerMessage(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Offered offered && offered.run().equals(run)) {
             chapters.rollBackInherited(offered.fingerprint());
-            if (chapters.isTurning() && !machine.isRegistered(offered.member())) {
+            if (chapters.isSwitching() && !machine.isRegistered(offered.member())) {
                 // The worker registers again when its slot is next claimed.
-                roster.letGo(slot, "the run begins a new chapter first");
+                roster.release(slot, "the run begins a new chapter first");
             } else {
-                roster.onOffered(slot, offered, durable > 0);
+                roster.onOffered(slot, offered, durableStep > 0);
             }
         } else if (message instanceof WorkerProtocol.Refused refused
                 && refused.run().equals(run)) {
@@ -251,8 +251,8 @@ final class RunDriver implements CoordinatorPort {
         } else if (message instanceof WorkerProtocol.Unreached unreached
                 && unreached.run().equals(run)
                 && unreached.member().equals(slots.memberOf(slot))
-                && !machine.stopsInTime()) {
-            roster.keepOut(slot, unreached.member(), unreached.reason());
+                && !machine.isStoppingWithoutTimeout()) {
+            roster.excludeUnreachable(slot, unreached.member(), unreached.reason());
         } else if (message instanceof WorkerProtocol.Stopped stopped
                 && stopped.run().equals(run)) {
             machine.onStopReport(stopped.member(), stopped.number(), stopped.report(), nowNs());
@@ -262,12 +262,12 @@ final class RunDriver implements CoordinatorPort {
                 waits.waited(waited.generation(), waited.step(), waited.waitNs());
             }
             machine.onNotice(notice.member(), notice.notice(), nowNs());
-            if (machine.doubt() != null && mayTurn()) {
+            if (machine.doubt() != null && maySwitchChapter()) {
                 chapters.rollBack(machine.doubt());
             }
         } else if (message instanceof WorkerProtocol.PartReport part
                 && part.run().equals(run)
-                && servedNumber > 0) {
+                && servedGeneration > 0) {
             machine.saves().onPart(part, nowNs());
         } else if (message instanceof WorkerProtocol.Answered answered
                 && answered.run().equals(run)) {
@@ -276,21 +276,21 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onStop() {
-        if (stopAsked || result != null) {
+        if (stopRequested || result != null) {
             return;
         }
-        stopAsked = true;
+        stopRequested = true;
         steps.add(new Step(new RunEvent.StopRequested(assignment.fence()), () -> {
-            stopWaits = true;
+            stopPending = true;
             stopWhenDue();
         }));
     }
 
     /** Handles node shutdown. It is not journalled, so the next coordinator resumes the run. */
     void onSuspend() {
-        if (!stopAsked && !suspends && result == null) {
-            suspends = true;
-            stopWaits = true;
+        if (!stopRequested && !suspending && result == null) {
+            suspending = true;
+            stopPending = true;
             stopWhenDue();
         }
     }
@@ -301,12 +301,12 @@ final class RunDriver implements CoordinatorPort {
     private void stopWhenDue() {
         boolean early = machine.phase() == CoordinatorMachine.Phase.WAITING
                 && machine.plan() != null
-                && nowNs() - startNs < (stopAsked ? STOP_GRACE_NS : SUSPEND_GRACE_NS);
-        if (!stopWaits || early) {
+                && nowNs() - startNs < (stopRequested ? STOP_GRACE_NS : SUSPEND_GRACE_NS);
+        if (!stopPending || early) {
             return;
         }
-        stopWaits = false;
-        if (stopAsked) {
+        stopPending = false;
+        if (stopRequested) {
             machine.onStopRequested(nowNs());
         } else {
             machine.onSuspended(nowNs());
@@ -316,27 +316,27 @@ final class RunDriver implements CoordinatorPort {
     void onTick() {
         roster.claim();
         stopWhenDue();
-        if (machine.phase() == CoordinatorMachine.Phase.WAITING && mayTurn()) {
-            chapters.turnToStrangers(slots.living(), nowNs());
+        if (machine.phase() == CoordinatorMachine.Phase.WAITING && maySwitchChapter()) {
+            chapters.switchFingerprintIfAllowed(slots.memberCount(), nowNs());
         }
-        roster.lastingRefusals().ifPresent(refusals -> giveUp(ReasonCode.ALL_REFUSED.of(refusals)));
+        roster.lastingRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
         machine.onTick(nowNs());
     }
 
-    private boolean mayTurn() {
-        return result == null && !chapters.isTurning();
+    private boolean maySwitchChapter() {
+        return result == null && !chapters.isSwitching();
     }
 
     /** Handles a chapter that storage has begun. Refused slots are claimed again. */
-    void onChapter(Chapter next, Reason why) {
+    void onChapter(Chapter next, Reason reason) {
         if (result != null) {
             return;
         }
         chapters.onBegun(next, () -> {
-            rollBackTo(next.step());
-            durable = next.step();
-            handedOver = next.step();
-            slots.pardon();
+            reportRollback(next.step());
+            durableStep = next.step();
+            submittedStep = next.step();
+            slots.clearRefusals();
             machine.onChapter(next.step());
             event(RunNotice.of(
                     RunNotice.Type.CHAPTER,
@@ -346,19 +346,19 @@ final class RunDriver implements CoordinatorPort {
                     ReasonCode.CHAPTER.of(
                             next.number(),
                             next.step(),
-                            Reason.plain(next.differs()).and(why))));
+                            Reason.plain(next.differs()).and(reason))));
             roster.claim();
         });
     }
 
     void onRecorded(RunPorts.Outcome outcome) {
         if (outcome instanceof RunPorts.Differs differs) {
-            giveUp(Reason.plain(differs.reason()));
+            failWithoutSaving(Reason.plain(differs.reason()));
             return;
         }
         RunProgress progress = ((RunPorts.Durable) outcome).progress();
-        chapters.strangers().settled();
-        durable = Math.max(durable, progress.step());
+        chapters.mismatchedWorkers().clearRequest();
+        durableStep = Math.max(durableStep, progress.step());
         parent.tell(new RunUpdate.Progress(
                 progress.step(),
                 assignment.plan().lastStep(),
@@ -384,10 +384,10 @@ final class RunDriver implements CoordinatorPort {
      * Fails the run, even at its last step. It saves first because it may not have read the shard, which storage
      * determines later.
      */
-    void onShardDamaged(Reason why) {
+    void onShardDamaged(Reason reason) {
         if (result == null) {
-            damage = why;
-            machine.onFailure(why, nowNs());
+            damage = reason;
+            machine.onFailure(reason, nowNs());
         }
     }
 
@@ -399,42 +399,42 @@ final class RunDriver implements CoordinatorPort {
     /** Applies a stored data change as soon as possible. */
     void onDataWait() {
         if (result == null) {
-            machine.onDataWaits(nowNs());
+            machine.onDataChanged(nowNs());
         }
     }
 
     /** Handles a move of the feed to another node. Members receive its address with the next generation. */
     void onFeedMoved(Reason reason) {
         if (result == null) {
-            event(fed(reason));
+            event(feedNotice(reason));
             machine.onFeedMoved(reason, nowNs());
         }
     }
 
-    private RunNotice fed(Reason reason) {
+    private RunNotice feedNotice(Reason reason) {
         return RunNotice.of(RunNotice.Type.FEED, machine.number(), "", Math.max(0, machine.accepted()), reason);
     }
 
     void onDataPlaced(DataPlace place, RunPorts.DataEffect effect) {
-        placing--;
+        pendingPlacements--;
         dataEvent(RunNotice.Type.DATA_ADDED, place, effect.added());
         dataEvent(RunNotice.Type.DATA_MIXED, place, effect.mixed());
         journalWhenRecorded();
     }
 
-    private void dataEvent(RunNotice.Type type, DataPlace place, String said) {
-        if (!said.isEmpty()) {
-            event(RunNotice.of(type, place.generation(), "", place.step(), Reason.plain(said)));
+    private void dataEvent(RunNotice.Type type, DataPlace place, String description) {
+        if (!description.isEmpty()) {
+            event(RunNotice.of(type, place.generation(), "", place.step(), Reason.plain(description)));
         }
     }
 
     void onBaseFound(RunPorts.FoundBase found) {
         if (found.base() == null) {
-            giveUp(ReasonCode.CANNOT_RESUME.of(found.reason()));
+            failWithoutSaving(ReasonCode.CANNOT_RESUME.of(found.reason()));
             return;
         }
         if (machine.phase() == CoordinatorMachine.Phase.FINDING_BASE) {
-            rollBackTo(found.base().step());
+            reportRollback(found.base().step());
         }
         machine.onBaseFound(found.base(), found.reason(), nowNs());
     }
@@ -447,8 +447,8 @@ final class RunDriver implements CoordinatorPort {
         machine.onPublished(step, nowNs());
     }
 
-    void onPublishFailed(long step, Reason why) {
-        machine.saves().onFailed(step, why, nowNs());
+    void onPublishFailed(long step, Reason reason) {
+        machine.saves().onFailed(step, reason, nowNs());
     }
 
     // ---- effects of the state machine
@@ -509,7 +509,7 @@ final class RunDriver implements CoordinatorPort {
     public void release(Member member, String reason) {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
-            roster.letGo(slot, reason);
+            roster.release(slot, reason);
         }
     }
 
@@ -523,11 +523,11 @@ final class RunDriver implements CoordinatorPort {
         expel(member, new SlotProtocol.ExpelIfSilent(member, reason));
     }
 
-    private void expel(Member member, ToSlot order) {
+    private void expel(Member member, ToSlot command) {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
             slots.exited(member, nowNs());
-            slot.tell(order);
+            slot.tell(command);
         }
     }
 
@@ -537,19 +537,19 @@ final class RunDriver implements CoordinatorPort {
      */
     @Override
     public void journal(GenerationPlan plan) {
-        journalNext = plan;
-        if (durable < handedOver) {
+        pendingPlan = plan;
+        if (durableStep < submittedStep) {
             ports.flush();
         }
         journalWhenRecorded();
     }
 
     private void journalWhenRecorded() {
-        if (journalNext == null || placing > 0 || durable < Math.min(handedOver, journalNext.recordedThrough())) {
+        if (pendingPlan == null || pendingPlacements > 0 || durableStep < Math.min(submittedStep, pendingPlan.recordedThrough())) {
             return;
         }
-        GenerationPlan plan = journalNext;
-        journalNext = null;
+        GenerationPlan plan = pendingPlan;
+        pendingPlan = null;
         steps.add(new Step(new RunEvent.GenerationFormed(assignment.fence(), plan, feed.endpoint()), () -> {
             log.info(
                     "run {} generation {}: {} from step {}, {}",
@@ -564,7 +564,7 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void placeData(DataPlace place) {
-        placing++;
+        pendingPlacements++;
         context.pipeToSelf(
                 ports.placeData(place),
                 (effect, failure) -> failure == null
@@ -583,7 +583,7 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void record(List<StableStep> steps) {
-        handedOver = Math.max(handedOver, steps.get(steps.size() - 1).step());
+        submittedStep = Math.max(submittedStep, steps.get(steps.size() - 1).step());
         context.pipeToSelf(
                 ports.record(steps.stream().map(waits::record).toList()),
                 (outcome, failure) -> failure == null
@@ -607,7 +607,7 @@ final class RunDriver implements CoordinatorPort {
     @Override
     public void ended(long step, boolean completed) {
         if (!damage.isEmpty()) {
-            giveUp(damage);
+            failWithoutSaving(damage);
             return;
         }
         end(step, completed, completed ? new RunUpdate.Finished(step) : new RunUpdate.Stopped(step), Reason.NONE);
@@ -615,12 +615,12 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void failed(Reason reason) {
-        long step = Math.max(0, durable);
+        long step = Math.max(0, durableStep);
         end(step, false, new RunUpdate.Failed(step, reason), reason);
     }
 
     /** Fails the run without a checkpoint, because the workers' state is absent or suspect. */
-    private void giveUp(Reason reason) {
+    private void failWithoutSaving(Reason reason) {
         event(new RunNotice(
                 RunNotice.Type.FAILED, machine.number(), "", Math.max(0, machine.accepted()), reason, Double.NaN));
         failed(reason);

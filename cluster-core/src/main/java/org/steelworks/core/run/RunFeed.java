@@ -22,8 +22,8 @@ public interface RunFeed {
      * Starts serving a generation and stops serving older ones. A restarted coordinator repeats this call.
      *
      * @param members the members' endpoints, in the generation's order
-     * @param failed called on any thread with the cause if the feed fails, after which the run cannot continue with its
+     * @param onFailure called on any thread with the cause if the feed fails, after which the run cannot continue with its
      *     current data
      */
-    void serve(RunId run, GenerationPlan plan, List<Endpoint> members, Consumer<String> failed);
+    void serve(RunId run, GenerationPlan plan, List<Endpoint> members, Consumer<String> onFailure);
 }

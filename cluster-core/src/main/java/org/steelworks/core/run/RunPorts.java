@@ -88,7 +88,7 @@ public interface RunPorts {
         void waiting(Reason reason);
 
         /** Reports that the checkpoint of this step failed. Thread-safe. */
-        void publishFailed(long step, Reason why);
+        void publishFailed(long step, Reason reason);
     }
 
     /** Opens or creates the files. Must be called first. */
@@ -128,22 +128,22 @@ public interface RunPorts {
     CompletionStage<FoundBase> findBase(Chapter chapter);
 
     /**
-     * Begins the chapter after {@code present}, for workers with another fingerprint. It starts from the newest valid
+     * Begins the chapter after {@code current}, for workers with another fingerprint. It starts from the newest valid
      * checkpoint or the initial weights, and supersedes later records.
      *
      * @return the new chapter, once it is durable
      */
-    CompletionStage<Chapter> beginChapter(Chapter present, Fingerprint fingerprint);
+    CompletionStage<Chapter> beginChapter(Chapter current, Fingerprint fingerprint);
 
     /**
-     * Rolls back suspect state by beginning the chapter after {@code present} with the same fingerprint. It starts from
-     * the newest valid checkpoint at or before step {@code trusted}, or from the initial weights. Later checkpoints are
+     * Rolls back suspect state by beginning the chapter after {@code current} with the same fingerprint. It starts from
+     * the newest valid checkpoint at or before step {@code trustedStep}, or from the initial weights. Later checkpoints are
      * set aside.
      *
-     * @param why the explanation to write to the ledger
+     * @param reason the explanation to write to the ledger
      * @return the new chapter, once it is durable
      */
-    CompletionStage<Chapter> distrust(Chapter present, long trusted, String why);
+    CompletionStage<Chapter> rollBack(Chapter current, long trustedStep, String reason);
 
     void event(RunNotice notice);
 

@@ -25,13 +25,13 @@ record RunState(
             return this;
         }
         if (event instanceof RunEvent.Started started) {
-            boolean nextLife = ended != null && !ended.completed();
+            boolean resumed = ended != null && !ended.completed();
             return new RunState(
-                    started.fence(), plan, feed, chapter, stopRequested && !nextLife, nextLife ? null : ended);
+                    started.fence(), plan, feed, chapter, stopRequested && !resumed, resumed ? null : ended);
         }
         if (event instanceof RunEvent.FingerprintTaken taken) {
-            Chapter known = new Chapter(chapter.number(), chapter.step(), taken.fingerprint(), chapter.differs());
-            return new RunState(fence, plan, feed, known, stopRequested, ended);
+            Chapter updated = new Chapter(chapter.number(), chapter.step(), taken.fingerprint(), chapter.differs());
+            return new RunState(fence, plan, feed, updated, stopRequested, ended);
         }
         if (event instanceof RunEvent.ChapterBegun begun) {
             return new RunState(fence, plan, feed, begun.chapter(), stopRequested, ended);

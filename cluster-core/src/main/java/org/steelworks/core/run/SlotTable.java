@@ -21,16 +21,16 @@ import org.steelworks.core.reason.ReasonCode;
  */
 final class SlotTable {
     /** The interval at which an unanswered claim is resent. */
-    static final long CLAIM_AGAIN_NS = 500_000_000L;
+    static final long CLAIM_RESEND_NS = 500_000_000L;
     /** The delay before a busy, released or unresponsive slot is claimed again. */
-    static final long REST_NS = 5_000_000_000L;
+    static final long BACKOFF_NS = 5_000_000_000L;
     /**
      * The delay before a slot that its peers cannot reach is claimed again. It doubles each time, because every attempt
      * pauses the run.
      */
-    static final long KEPT_OUT_NS = 60_000_000_000L;
+    static final long UNREACHABLE_BACKOFF_NS = 60_000_000_000L;
 
-    private static final int KEPT_OUT_DOUBLINGS = 5;
+    private static final int MAX_BACKOFF_DOUBLINGS = 5;
     /** How long a claimed slot may have no member, for example during a process restart, before a spare is claimed. */
     static final long ABSENT_NS = 10_000_000_000L;
 
@@ -50,24 +50,24 @@ final class SlotTable {
         private WorkerId worker;
         private Member member;
         private Reason refusal = Reason.NONE;
-        private long restNs = REST_NS;
+        private long backoffNs = BACKOFF_NS;
         private int keptOut;
 
         Slot(ActorRef<ToSlot> ref) {
             this.ref = ref;
         }
 
-        void to(Claim next, long nowNs) {
+        void transitionTo(Claim next, long nowNs) {
             claim = next;
             sinceNs = nowNs;
-            restNs = REST_NS;
+            backoffNs = BACKOFF_NS;
             refusal = Reason.NONE;
             if (next != Claim.HELD) {
                 member = null;
             }
         }
 
-        boolean counts(long nowNs) {
+        boolean countsTowardsLimit(long nowNs) {
             return claim == Claim.ASKED || (claim == Claim.HELD && (member != null || nowNs - sinceNs < ABSENT_NS));
         }
     }
@@ -77,7 +77,7 @@ final class SlotTable {
     private double peakFlops = Double.NaN;
 
     /** Updates the set of existing slots, and returns the members whose slots are gone. */
-    List<Member> listed(Set<ActorRef<ToSlot>> present) {
+    List<Member> updateSlots(Set<ActorRef<ToSlot>> present) {
         List<Member> lost = new ArrayList<>();
         slots.values().removeIf(slot -> {
             boolean gone = !present.contains(slot.ref);
@@ -95,22 +95,22 @@ final class SlotTable {
     List<ActorRef<ToSlot>> toClaim(int limit, long nowNs) {
         List<ActorRef<ToSlot>> claims = new ArrayList<>();
         for (Slot slot : inOrder()) {
-            if (slot.claim == Claim.ASKED && nowNs - slot.sinceNs >= REST_NS) {
-                slot.to(Claim.RESTING, nowNs);
-            } else if (slot.claim == Claim.ASKED && nowNs - slot.askedNs >= CLAIM_AGAIN_NS) {
+            if (slot.claim == Claim.ASKED && nowNs - slot.sinceNs >= BACKOFF_NS) {
+                slot.transitionTo(Claim.RESTING, nowNs);
+            } else if (slot.claim == Claim.ASKED && nowNs - slot.askedNs >= CLAIM_RESEND_NS) {
                 slot.askedNs = nowNs;
                 claims.add(slot.ref);
-            } else if (slot.claim == Claim.RESTING && nowNs - slot.sinceNs >= slot.restNs) {
-                slot.to(Claim.FREE, nowNs);
+            } else if (slot.claim == Claim.RESTING && nowNs - slot.sinceNs >= slot.backoffNs) {
+                slot.transitionTo(Claim.FREE, nowNs);
             }
         }
-        long open = limit - slots.values().stream().filter(s -> s.counts(nowNs)).count();
+        long vacancies = limit - slots.values().stream().filter(s -> s.countsTowardsLimit(nowNs)).count();
         for (Slot slot : inOrder()) {
-            if (open > 0 && slot.claim == Claim.FREE) {
-                slot.to(Claim.ASKED, nowNs);
+            if (vacancies > 0 && slot.claim == Claim.FREE) {
+                slot.transitionTo(Claim.ASKED, nowNs);
                 slot.askedNs = nowNs;
                 claims.add(slot.ref);
-                open--;
+                vacancies--;
             }
         }
         return claims;
@@ -125,19 +125,19 @@ final class SlotTable {
     List<ActorRef<ToSlot>> surplus(int limit, Set<WorkerId> holders, long nowNs) {
         List<Slot> held = new ArrayList<>(
                 inOrder().stream().filter(slot -> slot.claim == Claim.HELD).toList());
-        long counting = held.stream().filter(slot -> slot.counts(nowNs)).count();
+        long activeCount = held.stream().filter(slot -> slot.countsTowardsLimit(nowNs)).count();
         List<ActorRef<ToSlot>> surplus = new ArrayList<>();
-        int seated = (int) held.stream()
-                .filter(slot -> holders.contains(slot.worker) && slot.counts(nowNs))
+        int holderCount = (int) held.stream()
+                .filter(slot -> holders.contains(slot.worker) && slot.countsTowardsLimit(nowNs))
                 .count();
         held.removeIf(slot -> holders.contains(slot.worker));
-        if (counting >= limit) {
-            held.stream().filter(slot -> !slot.counts(nowNs)).forEach(slot -> surplus.add(slot.ref));
+        if (activeCount >= limit) {
+            held.stream().filter(slot -> !slot.countsTowardsLimit(nowNs)).forEach(slot -> surplus.add(slot.ref));
         }
-        held.removeIf(slot -> !slot.counts(nowNs));
+        held.removeIf(slot -> !slot.countsTowardsLimit(nowNs));
         held.sort(Comparator.<Slot>comparingInt(slot -> slot.member == null ? 1 : 0)
                 .thenComparing(slot -> slot.worker));
-        for (int i = Math.max(0, limit - seated); i < held.size(); i++) {
+        for (int i = Math.max(0, limit - holderCount); i < held.size(); i++) {
             surplus.add(held.get(i).ref);
         }
         return surplus;
@@ -151,49 +151,49 @@ final class SlotTable {
         }
         slot.worker = worker;
         if (slot.claim != Claim.HELD) {
-            slot.to(Claim.HELD, nowNs);
+            slot.transitionTo(Claim.HELD, nowNs);
         }
         return true;
     }
 
     /** Backs off from a slot that another run holds or that this run has released. */
-    void rests(ActorRef<ToSlot> ref, long nowNs) {
+    void backOff(ActorRef<ToSlot> ref, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
-            slot.to(Claim.RESTING, nowNs);
+            slot.transitionTo(Claim.RESTING, nowNs);
         }
     }
 
     /** Excludes a slot temporarily, with exponential backoff. */
-    void keptOut(ActorRef<ToSlot> ref, Reason why, long nowNs) {
+    void keptOut(ActorRef<ToSlot> ref, Reason reason, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
-            slot.to(Claim.RESTING, nowNs);
-            slot.restNs = KEPT_OUT_NS << Math.min(slot.keptOut++, KEPT_OUT_DOUBLINGS);
-            slot.refusal = ReasonCode.NAMED.of(slot.worker, why);
+            slot.transitionTo(Claim.RESTING, nowNs);
+            slot.backoffNs = UNREACHABLE_BACKOFF_NS << Math.min(slot.keptOut++, MAX_BACKOFF_DOUBLINGS);
+            slot.refusal = ReasonCode.NAMED.of(slot.worker, reason);
         }
     }
 
     /** Excludes a slot whose worker is incompatible with this run. */
-    void refused(ActorRef<ToSlot> ref, Reason why, long nowNs) {
+    void refused(ActorRef<ToSlot> ref, Reason reason, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
-            slot.to(Claim.REFUSED, nowNs);
-            slot.refusal = ReasonCode.NAMED.of(slot.worker, why);
+            slot.transitionTo(Claim.REFUSED, nowNs);
+            slot.refusal = ReasonCode.NAMED.of(slot.worker, reason);
         }
     }
 
     /** Makes refused slots claimable again, because the run now accepts different workers. */
-    void pardon() {
+    void clearRefusals() {
         for (Slot slot : slots.values()) {
             if (slot.claim == Claim.REFUSED) {
-                slot.to(Claim.FREE, slot.sinceNs);
+                slot.transitionTo(Claim.FREE, slot.sinceNs);
             }
         }
     }
 
     /** Returns the number of slots that have a member. */
-    int living() {
+    int memberCount() {
         return (int) slots.values().stream().filter(slot -> slot.member != null).count();
     }
 
@@ -203,15 +203,15 @@ final class SlotTable {
     }
 
     /** Records the worker process that has registered in a held slot. */
-    void lives(ActorRef<ToSlot> ref, Member member, Endpoint endpoint, double peak) {
+    void setMember(ActorRef<ToSlot> ref, Member member, Endpoint endpoint, double peak) {
         Slot slot = slots.get(ref);
         if (slot.member != null && !slot.member.equals(member)) {
             endpoints.remove(slot.member);
         }
-        Slot before = find(member);
-        if (before != null) {
+        Slot previousSlot = find(member);
+        if (previousSlot != null) {
             // its node has a new actor system, and the old one may still be listed
-            before.member = null;
+            previousSlot.member = null;
         }
         slot.member = member;
         endpoints.put(member, endpoint);
@@ -284,11 +284,11 @@ final class SlotTable {
         if (slots.isEmpty()) {
             return ReasonCode.NO_SLOTS.of();
         }
-        long living =
+        long memberCount =
                 slots.values().stream().filter(slot -> slot.member != null).count();
         Reason refusals = refusals();
         return ReasonCode.WAITS_FOR_WORKERS
-                .of(living, slots.size(), needed)
+                .of(memberCount, slots.size(), needed)
                 .and(refusals.isEmpty() ? refusals : ReasonCode.REFUSED.of(refusals));
     }
 

@@ -16,12 +16,12 @@ import org.steelworks.core.spec.ClusterSpec.OtherMachines;
 final class Strangers {
     private final RunAssignment assignment;
     private final Map<ActorRef<ToSlot>, Fingerprint> refused = new LinkedHashMap<>();
-    private boolean asked;
-    private long aloneSinceNs = -1;
+    private boolean chapterRequested;
+    private long noMatchSinceNs = -1;
 
     Strangers(RunAssignment assignment) {
         this.assignment = assignment;
-        this.asked = assignment.newChapter();
+        this.chapterRequested = assignment.newChapter();
     }
 
     void refused(ActorRef<ToSlot> slot, Fingerprint fingerprint) {
@@ -29,42 +29,42 @@ final class Strangers {
     }
 
     /** Drops refused slots that no longer exist. */
-    void listed(Set<ActorRef<ToSlot>> present) {
+    void updateSlots(Set<ActorRef<ToSlot>> present) {
         refused.keySet().retainAll(present);
     }
 
     /** Whether a new chapter has been requested. */
-    boolean asked() {
-        return asked;
+    boolean chapterRequested() {
+        return chapterRequested;
     }
 
     /** Clears the request for a new chapter once it is fulfilled or proves unnecessary. */
-    void settled() {
-        asked = false;
+    void clearRequest() {
+        chapterRequested = false;
     }
 
     void clear() {
         refused.clear();
-        aloneSinceNs = -1;
+        noMatchSinceNs = -1;
     }
 
-    /** @param own the number of available workers that have the run's fingerprint */
-    ChapterRule.Decision decide(int own, long nowNs) {
-        if (own > 0 || refused.isEmpty()) {
-            aloneSinceNs = -1;
-        } else if (aloneSinceNs < 0) {
-            aloneSinceNs = nowNs;
+    /** @param matchingWorkers the number of available workers that have the run's fingerprint */
+    ChapterRule.Decision decide(int matchingWorkers, long nowNs) {
+        if (matchingWorkers > 0 || refused.isEmpty()) {
+            noMatchSinceNs = -1;
+        } else if (noMatchSinceNs < 0) {
+            noMatchSinceNs = nowNs;
         }
         return ChapterRule.decide(
-                asked,
+                chapterRequested,
                 assignment.otherMachines(),
-                own,
+                matchingWorkers,
                 List.copyOf(refused.values()),
-                aloneSinceNs < 0 ? 0 : nowNs - aloneSinceNs);
+                noMatchSinceNs < 0 ? 0 : nowNs - noMatchSinceNs);
     }
 
     /** Whether the run may still continue with the refused workers, in which case it must not fail yet. */
     boolean mayJoin() {
-        return !refused.isEmpty() && (asked || assignment.otherMachines() != OtherMachines.WAIT);
+        return !refused.isEmpty() && (chapterRequested || assignment.otherMachines() != OtherMachines.WAIT);
     }
 }

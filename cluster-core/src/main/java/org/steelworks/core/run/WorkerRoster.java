@@ -56,10 +56,10 @@ final class WorkerRoster {
     }
 
     void onSlots(Set<ActorRef<ToSlot>> present) {
-        for (Member member : slots.listed(present)) {
+        for (Member member : slots.updateSlots(present)) {
             machine.onMissing(member, ReasonCode.SLOT_GONE.of(), nowNs());
         }
-        chapters.strangers().listed(present);
+        chapters.mismatchedWorkers().updateSlots(present);
         claim();
     }
 
@@ -77,7 +77,7 @@ final class WorkerRoster {
     }
 
     void claim() {
-        if (closed || chapters.isTurning()) {
+        if (closed || chapters.isSwitching()) {
             return;
         }
         long now = nowNs();
@@ -93,7 +93,7 @@ final class WorkerRoster {
                 // it may hold the last copy of a bucket
                 machine.onLeaving(member, ReasonCode.SCALED_DOWN.of(), now);
             } else {
-                letGo(slot, "the run continues with fewer workers");
+                release(slot, "the run continues with fewer workers");
                 if (member != null) {
                     machine.onExited(member, ReasonCode.SCALED_DOWN.of(), now);
                 }
@@ -101,13 +101,13 @@ final class WorkerRoster {
         }
     }
 
-    void letGo(ActorRef<ToSlot> slot, String why) {
-        slots.rests(slot, nowNs());
-        slot.tell(new SlotProtocol.Release(run, why));
+    void release(ActorRef<ToSlot> slot, String reason) {
+        slots.backOff(slot, nowNs());
+        slot.tell(new SlotProtocol.Release(run, reason));
     }
 
     /** Handles a slot's message about itself or its process. */
-    void onTold(SlotProtocol.FromSlot message) {
+    void onSlotMessage(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.Claimed claimed) {
             if (!slots.claimed(claimed.slot(), claimed.worker(), nowNs())) {
                 log.debug("slot {} answered but is not listed", claimed.worker());
@@ -135,20 +135,20 @@ final class WorkerRoster {
 
     private void onBusy(SlotProtocol.Busy busy) {
         Member member = slots.memberOf(busy.slot());
-        slots.rests(busy.slot(), nowNs());
+        slots.backOff(busy.slot(), nowNs());
         if (member != null) {
             machine.onExited(member, ReasonCode.SLOT_TAKEN.of(busy.run()), nowNs());
         }
     }
 
     void onOffered(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered, boolean hasRecordedSteps) {
-        if (chapters.isTurning()) {
+        if (chapters.isSwitching()) {
             return;
         }
         Optional<Reason> difference = chapters.difference(offered.fingerprint(), hasRecordedSteps);
         if (difference.isPresent()) {
-            chapters.strangers().refused(slot, offered.fingerprint());
-            ChapterRule.Decision decision = chapters.strangers().decide(slots.living(), nowNs());
+            chapters.mismatchedWorkers().refused(slot, offered.fingerprint());
+            ChapterRule.Decision decision = chapters.mismatchedWorkers().decide(slots.memberCount(), nowNs());
             refuse(slot, offered.member(), difference.get().and(decision.reason()));
             return;
         }
@@ -156,42 +156,42 @@ final class WorkerRoster {
         if (older != null && older.incarnation() > offered.member().incarnation()) {
             return;
         }
-        slots.lives(slot, offered.member(), offered.endpoint(), offered.peakFlops());
+        slots.setMember(slot, offered.member(), offered.endpoint(), offered.peakFlops());
         machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
     }
 
-    void refuse(ActorRef<ToSlot> slot, Member member, Reason why) {
-        exclude(member, why);
-        slots.refused(slot, why, nowNs());
-        slot.tell(new SlotProtocol.Release(run, why.english()));
+    void refuse(ActorRef<ToSlot> slot, Member member, Reason reason) {
+        exclude(member, reason);
+        slots.refused(slot, reason, nowNs());
+        slot.tell(new SlotProtocol.Release(run, reason.english()));
     }
 
     /**
      * Excludes an unreachable worker. Its slot is claimed again later, because nothing signals that the network has
      * been repaired.
      */
-    void keepOut(ActorRef<ToSlot> slot, Member member, Reason why) {
-        exclude(member, why);
-        slots.keptOut(slot, why, nowNs());
-        slot.tell(new SlotProtocol.Release(run, why.english()));
+    void excludeUnreachable(ActorRef<ToSlot> slot, Member member, Reason reason) {
+        exclude(member, reason);
+        slots.keptOut(slot, reason, nowNs());
+        slot.tell(new SlotProtocol.Release(run, reason.english()));
     }
 
-    private void exclude(Member member, Reason why) {
-        machine.onExited(member, why, nowNs());
+    private void exclude(Member member, Reason reason) {
+        machine.onExited(member, reason, nowNs());
         events.accept(new RunNotice(
                 RunNotice.Type.EXPELLED,
                 machine.number(),
                 member.worker().toString(),
                 Math.max(0, machine.accepted()),
-                ReasonCode.REFUSED.of(why),
+                ReasonCode.REFUSED.of(reason),
                 Double.NaN));
     }
 
     /** The refusals, once every slot has refused the run for {@link #REFUSED_NS}. */
     Optional<Reason> lastingRefusals() {
         boolean waits = machine.phase() == CoordinatorMachine.Phase.WAITING
-                && !chapters.isTurning()
-                && !chapters.strangers().mayJoin();
+                && !chapters.isSwitching()
+                && !chapters.mismatchedWorkers().mayJoin();
         Reason refusals = waits ? slots.allRefused() : Reason.NONE;
         if (refusals.isEmpty() || closed) {
             refusedNs = -1;
@@ -204,9 +204,9 @@ final class WorkerRoster {
     }
 
     /** The run has ended: releases all slots and claims no more. */
-    void close(String why) {
+    void close(String reason) {
         closed = true;
-        slots.claims().forEach(slot -> letGo(slot, why));
+        slots.claims().forEach(slot -> release(slot, reason));
     }
 
     private static long nowNs() {

@@ -9,30 +9,30 @@ final class BlockWindow {
     /** The number of steps to prefetch after the current one. */
     private static final int BLOCKS_AHEAD = 2;
 
-    private final Seat seat;
+    private final Seat context;
     private final StepPort port;
     /** Leaves whose tokens are in memory, by step. */
     private final NavigableMap<Long, BitSet> blocks = new TreeMap<>();
 
-    BlockWindow(Seat seat, StepPort port) {
-        this.seat = seat;
+    BlockWindow(Seat context, StepPort port) {
+        this.context = context;
         this.port = port;
     }
 
     void request() {
-        long last = Math.min(seat.plan().lastStep(), seat.current().step + BLOCKS_AHEAD);
-        port.wantBlocks(seat.generation(), seat.current().step, last, seat.range());
+        long last = Math.min(context.plan().lastStep(), context.current().step + BLOCKS_AHEAD);
+        port.requestBlocks(context.generation(), context.current().step, last, context.range());
     }
 
     boolean arePresent() {
-        BitSet present = blocks.get(seat.current().step);
+        BitSet present = blocks.get(context.current().step);
         return present != null
-                && present.nextClearBit(seat.range().from()) >= seat.range().to();
+                && present.nextClearBit(context.range().from()) >= context.range().to();
     }
 
     /** Returns false for a block outside the window, which is ignored. */
     boolean add(long step, int leaf) {
-        boolean inside = step >= seat.current().step && step <= seat.current().step + BLOCKS_AHEAD;
+        boolean inside = step >= context.current().step && step <= context.current().step + BLOCKS_AHEAD;
         if (inside) {
             blocks.computeIfAbsent(step, s -> new BitSet()).set(leaf);
         }
@@ -40,7 +40,7 @@ final class BlockWindow {
     }
 
     void dropOld() {
-        blocks.headMap(seat.current().step).clear();
+        blocks.headMap(context.current().step).clear();
     }
 
     void clear() {

@@ -17,7 +17,7 @@ final class BucketVersions {
     private final BitSet updating = new BitSet();
     private final BitSet loadingState = new BitSet();
     private final BitSet loadingWeights = new BitSet();
-    private int writes;
+    private int pendingWrites;
     private boolean draining;
 
     BucketVersions(int buckets) {
@@ -52,18 +52,18 @@ final class BucketVersions {
     /**
      * Returns the buckets that have the state of {@code step}, or will have it once pending updates and loads finish.
      */
-    BitSet statesSoonOf(long step) {
-        BitSet soon = of(state, step);
-        soon.or(updating);
-        soon.or(loadingState);
-        return soon;
+    BitSet expectedStatesOf(long step) {
+        BitSet expected = of(state, step);
+        expected.or(updating);
+        expected.or(loadingState);
+        return expected;
     }
 
     /** Returns the buckets that have the weights of {@code step}, or will have them once pending updates finish. */
-    BitSet weightsSoonOf(long step) {
-        BitSet soon = of(weights, step);
-        soon.or(updating);
-        return soon;
+    BitSet expectedWeightsOf(long step) {
+        BitSet expected = of(weights, step);
+        expected.or(updating);
+        return expected;
     }
 
     /** Buckets without the weights of a step. */
@@ -81,12 +81,12 @@ final class BucketVersions {
         return of;
     }
 
-    void stateIsOf(int bucket, long step) {
+    void setStateVersion(int bucket, long step) {
         state[bucket] = step;
         weights[bucket] = step;
     }
 
-    void weightsAreOf(int bucket, long step) {
+    void setWeightsVersion(int bucket, long step) {
         weights[bucket] = step;
     }
 
@@ -98,17 +98,17 @@ final class BucketVersions {
     }
 
     /** Invalidates a bucket that is about to be overwritten. */
-    void forget(int bucket) {
-        stateIsOf(bucket, -1);
+    void invalidate(int bucket) {
+        setStateVersion(bucket, -1);
     }
 
-    void forgetAll() {
+    void invalidateAll() {
         Arrays.fill(state, -1);
         Arrays.fill(weights, -1);
         updating.clear();
         loadingState.clear();
         loadingWeights.clear();
-        draining = writes > 0;
+        draining = pendingWrites > 0;
     }
 
     // ---- pending writes
@@ -121,8 +121,8 @@ final class BucketVersions {
         return updating.get(bucket);
     }
 
-    boolean isWritten() {
-        return writes > 0;
+    boolean hasPendingWrites() {
+        return pendingWrites > 0;
     }
 
     /**
@@ -138,17 +138,17 @@ final class BucketVersions {
             return false;
         }
         (withState ? loadingState : loadingWeights).set(bucket);
-        writes++;
+        pendingWrites++;
         return true;
     }
 
     void loaded(int bucket, boolean withState, long step) {
         if (withState) {
             loadingState.clear(bucket);
-            stateIsOf(bucket, step);
+            setStateVersion(bucket, step);
         } else {
             loadingWeights.clear(bucket);
-            weightsAreOf(bucket, step);
+            setWeightsVersion(bucket, step);
         }
     }
 
@@ -161,9 +161,9 @@ final class BucketVersions {
     }
 
     /** Registers an update and returns all buckets that are being updated. */
-    int[] update(BitSet buckets) {
+    int[] startUpdate(BitSet buckets) {
         updating.or(buckets);
-        writes++;
+        pendingWrites++;
         return updating.stream().toArray();
     }
 
@@ -174,7 +174,7 @@ final class BucketVersions {
      */
     void updated(int[] buckets, BitSet lost, long step) {
         for (int b : buckets) {
-            stateIsOf(b, lost.get(b) ? -1 : step);
+            setStateVersion(b, lost.get(b) ? -1 : step);
         }
         updating.clear();
     }
@@ -185,8 +185,8 @@ final class BucketVersions {
      * @return whether this completes draining
      */
     boolean writeEnded() {
-        writes--;
-        boolean drained = draining && writes == 0;
+        pendingWrites--;
+        boolean drained = draining && pendingWrites == 0;
         draining &= !drained;
         return drained;
     }

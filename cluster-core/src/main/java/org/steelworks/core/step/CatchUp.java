@@ -8,68 +8,68 @@ import org.steelworks.core.generation.Generation;
 
 /** Brings a member's buckets to the base of a new generation: loads them from the checkpoint, or asks peers for them. */
 final class CatchUp {
-    private final Seat seat;
+    private final Seat context;
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final RepairTimer repair;
     private final StepPort port;
 
-    CatchUp(Seat seat, StepProgress progress, BucketVersions buckets, RepairTimer repair, StepPort port) {
-        this.seat = seat;
+    CatchUp(Seat context, StepProgress progress, BucketVersions buckets, RepairTimer repair, StepPort port) {
+        this.context = context;
         this.progress = progress;
         this.buckets = buckets;
         this.repair = repair;
         this.port = port;
     }
 
-    /** @param first whether to start loads too; requests to peers are repeated, loads are not */
-    void fetchMissing(long nowNs, boolean first) {
+    /** @param startLoads whether to start loads too; requests to peers are repeated, loads are not */
+    void fetchMissing(long nowNs, boolean startLoads) {
         if (buckets.isDraining()) {
             return;
         }
         List<Integer> loadStates = new ArrayList<>();
         List<Integer> loadWeights = new ArrayList<>();
-        MissingItems missing = new MissingItems(seat.members());
+        MissingItems missing = new MissingItems(context.members());
         BitSet notFetched = notFetched();
         for (int b = 0; b < buckets.count(); b++) {
             int source = notFetched.get(b)
-                    ? seat.exchange().comesFrom(seat.index(), b)
-                    : seat.plan().sources()[b];
+                    ? context.exchange().sender(context.index(), b)
+                    : context.plan().sources()[b];
             if (buckets.isUpdating(b) || (source >= 0 && buckets.isLoading(b))) {
                 continue;
             }
-            if (seat.keeps(b)) {
+            if (context.keeps(b)) {
                 if (!buckets.hasState(b, progress.decided())) {
-                    pick(source, b, loadStates, missing, Item.state(progress.decided(), b));
+                    loadOrRequest(source, b, loadStates, missing, Item.state(progress.decided(), b));
                 }
             } else if (!buckets.hasWeights(b, progress.decided())) {
-                pick(source, b, loadWeights, missing, Item.weights(progress.decided(), b));
+                loadOrRequest(source, b, loadWeights, missing, Item.weights(progress.decided(), b));
             }
         }
-        if (first) {
+        if (startLoads) {
             loadStates.removeIf(b -> !buckets.startLoad(b, true));
             loadWeights.removeIf(b -> !buckets.startLoad(b, false));
             if (!loadStates.isEmpty() || !loadWeights.isEmpty()) {
-                port.load(seat.generation(), seat.plan().base(), loadStates, loadWeights);
+                port.load(context.generation(), context.plan().base(), loadStates, loadWeights);
             }
         }
         missing.ask(port);
-        repair.asked(nowNs);
+        repair.onRequestSent(nowNs);
     }
 
     /** A machine fetches only the buckets of a checkpoint that it holds. The other weights take the same route as after a step. */
     private BitSet notFetched() {
-        if (seat.plan().base().source() != Base.Source.CHECKPOINT) {
+        if (context.plan().base().source() != Base.Source.CHECKPOINT) {
             return new BitSet();
         }
-        Generation generation = seat.plan().generation();
+        Generation generation = context.plan().generation();
         BitSet others = generation.heldOn(
-                generation.members().get(seat.index()).worker().node());
+                generation.members().get(context.index()).worker().node());
         others.flip(0, buckets.count());
         return others;
     }
 
-    private static void pick(int source, int bucket, List<Integer> loads, MissingItems missing, Item item) {
+    private static void loadOrRequest(int source, int bucket, List<Integer> loads, MissingItems missing, Item item) {
         if (source < 0) {
             loads.add(bucket);
         } else {
@@ -87,7 +87,7 @@ final class CatchUp {
 
     private boolean statesAtDecided() {
         for (int b = 0; b < buckets.count(); b++) {
-            if (seat.keeps(b) && !buckets.hasState(b, progress.decided())) {
+            if (context.keeps(b) && !buckets.hasState(b, progress.decided())) {
                 return false;
             }
         }

@@ -4,13 +4,13 @@ import org.steelworks.core.step.StepMachine.Phase;
 
 /** Decides which items from peers a member accepts, and lists those that it still waits for. */
 final class ItemAdmission {
-    private final Seat seat;
+    private final Seat context;
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final Reductions reductions;
 
-    ItemAdmission(Seat seat, StepProgress progress, BucketVersions buckets, Reductions reductions) {
-        this.seat = seat;
+    ItemAdmission(Seat context, StepProgress progress, BucketVersions buckets, Reductions reductions) {
+        this.context = context;
         this.progress = progress;
         this.buckets = buckets;
         this.reductions = reductions;
@@ -19,19 +19,19 @@ final class ItemAdmission {
     /** See {@link StepMachine#claim}. */
     boolean claim(int peer, Item item, Phase phase) {
         int b = item.bucket();
-        boolean ahead = item.step() == seat.current().step || (item.step() == seat.next().step && seat.isPrepared());
+        boolean inWindow = item.step() == context.current().step || (item.step() == context.next().step && context.isPrepared());
         return switch (item.kind()) {
-            case GRADIENT -> ahead && reductions.acceptsRoot(peer, item);
+            case GRADIENT -> inWindow && reductions.acceptsRoot(peer, item);
             case REDUCED ->
-                item.step() == seat.current().step
-                        && !buckets.isWritten()
-                        && seat.exchange().comesFrom(seat.index(), b) == peer
-                        && seat.holds(b)
-                        && !seat.current().reduced.get(b);
+                item.step() == context.current().step
+                        && !buckets.hasPendingWrites()
+                        && context.exchange().sender(context.index(), b) == peer
+                        && context.holds(b)
+                        && !context.current().reduced.get(b);
             case WEIGHTS -> claimWeights(item, phase);
             case STATE -> claimState(item, phase);
             case PREPARED -> {
-                StepState state = seat.stateFor(item.step());
+                StepState state = context.stateFor(item.step());
                 yield state.step == item.step() && !state.preparedBy(peer);
             }
         };
@@ -40,21 +40,21 @@ final class ItemAdmission {
     private boolean claimState(Item item, Phase phase) {
         int b = item.bucket();
         if (phase == Phase.STEPPING) {
-            return seat.late().lacks(b)
+            return context.late().lacks(b)
                     && item.step() == progress.decided()
                     && buckets.hasWeights(b, progress.decided());
         }
-        boolean wanted = phase == Phase.CATCHING_UP
+        boolean accepted = phase == Phase.CATCHING_UP
                 && !buckets.isDraining()
                 && item.step() == progress.decided()
-                && seat.keeps(b)
+                && context.keeps(b)
                 && !buckets.isUpdating(b)
                 && !buckets.isLoading(b)
                 && !buckets.hasState(b, progress.decided());
-        if (wanted) {
-            buckets.forget(b);
+        if (accepted) {
+            buckets.invalidate(b);
         }
-        return wanted;
+        return accepted;
     }
 
     private boolean claimWeights(Item item, Phase phase) {
@@ -62,35 +62,35 @@ final class ItemAdmission {
         // A prepared member has used these weights, and those of the next step may be arriving in their place.
         boolean lacks = phase == Phase.CATCHING_UP
                 ? !buckets.hasWeights(b, progress.decided())
-                : buckets.weights(b) < progress.decided() && !seat.isPrepared();
+                : buckets.weights(b) < progress.decided() && !context.isPrepared();
         // A pending update produces these weights itself, and would be applied on top of the received ones.
-        boolean now = item.step() == progress.decided() && lacks && !buckets.isUpdating(b) && !buckets.isLoading(b);
-        boolean soon = item.step() == seat.current().step && seat.isPrepared() && !buckets.hasWeights(b, item.step());
-        boolean wanted = !buckets.isDraining() && (now || soon) && !seat.keeps(b);
-        if (wanted) {
-            buckets.forget(b);
+        boolean forDecidedStep = item.step() == progress.decided() && lacks && !buckets.isUpdating(b) && !buckets.isLoading(b);
+        boolean forCurrentStep = item.step() == context.current().step && context.isPrepared() && !buckets.hasWeights(b, item.step());
+        boolean accepted = !buckets.isDraining() && (forDecidedStep || forCurrentStep) && !context.keeps(b);
+        if (accepted) {
+            buckets.invalidate(b);
         }
-        return wanted;
+        return accepted;
     }
 
     /** Returns the items that this member is waiting for, by peer. */
     MissingItems missing() {
-        MissingItems missing = new MissingItems(seat.members());
+        MissingItems missing = new MissingItems(context.members());
         for (int b = 0; b < buckets.count(); b++) {
-            int primary = seat.primary(b);
-            if (!seat.keeps(b) && !buckets.hasWeights(b, progress.decided()) && !seat.isPrepared()) {
+            int primary = context.primary(b);
+            if (!context.keeps(b) && !buckets.hasWeights(b, progress.decided()) && !context.isPrepared()) {
                 missing.add(
-                        seat.late().lacks(b) ? primary : seat.exchange().comesFrom(seat.index(), b),
+                        context.late().lacks(b) ? primary : context.exchange().sender(context.index(), b),
                         Item.weights(progress.decided(), b));
             }
-            if (seat.current().leaves != null) {
+            if (context.current().leaves != null) {
                 reductions.addMissing(missing, b);
             }
         }
-        if (seat.isPrepared()) {
-            for (int peer = 0; peer < seat.members(); peer++) {
-                if (!seat.current().preparedBy(peer)) {
-                    missing.add(peer, Item.prepared(seat.current().step));
+        if (context.isPrepared()) {
+            for (int peer = 0; peer < context.members(); peer++) {
+                if (!context.current().preparedBy(peer)) {
+                    missing.add(peer, Item.prepared(context.current().step));
                 }
             }
         }

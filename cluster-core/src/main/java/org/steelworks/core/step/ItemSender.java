@@ -6,33 +6,33 @@ import java.util.Set;
 
 /** Sends a member's Prepared and its new weights to peers, and sends items again when a peer asks for them. */
 final class ItemSender {
-    private final Seat seat;
+    private final Seat context;
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final StepPort port;
-    private final EarlyAsks earlyAsks = new EarlyAsks();
+    private final EarlyAsks deferredRequests = new EarlyAsks();
     /** Weights that the running update has already finished. */
     private final Set<Item> updated = new HashSet<>();
 
     private Prepared lastPrepared;
 
-    ItemSender(Seat seat, StepProgress progress, BucketVersions buckets, StepPort port) {
-        this.seat = seat;
+    ItemSender(Seat context, StepProgress progress, BucketVersions buckets, StepPort port) {
+        this.context = context;
         this.progress = progress;
         this.buckets = buckets;
         this.port = port;
     }
 
     void generationEnded() {
-        earlyAsks.clear();
+        deferredRequests.clear();
         updated.clear();
         lastPrepared = null;
     }
 
     void sendPrepared(Prepared share) {
         lastPrepared = share;
-        for (int peer = 0; peer < seat.members(); peer++) {
-            if (peer != seat.index()) {
+        for (int peer = 0; peer < context.members(); peer++) {
+            if (peer != context.index()) {
                 port.sendPrepared(peer, share);
             }
         }
@@ -45,8 +45,8 @@ final class ItemSender {
     }
 
     void sendWeights(long step, int bucket) {
-        for (int peer : seat.exchange().weightsTo(seat.index(), bucket)) {
-            earlyAsks.remove(peer, Item.weights(step, bucket));
+        for (int peer : context.exchange().weightsReceivers(context.index(), bucket)) {
+            deferredRequests.remove(peer, Item.weights(step, bucket));
             port.send(peer, Item.weights(step, bucket));
         }
     }
@@ -57,8 +57,8 @@ final class ItemSender {
                 if (lastPrepared != null && lastPrepared.step() == item.step()) {
                     port.sendPrepared(peer, lastPrepared);
                 }
-            } else if (!sendIfThere(peer, item) && item.step() >= progress.decided()) {
-                earlyAsks.add(peer, item);
+            } else if (!sendIfAvailable(peer, item) && item.step() >= progress.decided()) {
+                deferredRequests.add(peer, item);
             }
         }
     }
@@ -66,15 +66,15 @@ final class ItemSender {
     /** Answers requests that came before the update of {@code step} was done. */
     void onApplied(long step) {
         updated.clear();
-        earlyAsks.applied(step, this::sendIfThere);
+        deferredRequests.applied(step, this::sendIfAvailable);
     }
 
-    private boolean sendIfThere(int peer, Item item) {
-        boolean there = has(item);
-        if (there) {
+    private boolean sendIfAvailable(int peer, Item item) {
+        boolean available = has(item);
+        if (available) {
             port.send(peer, item);
         }
-        return there;
+        return available;
     }
 
     private boolean has(Item item) {
@@ -83,9 +83,9 @@ final class ItemSender {
             return false;
         }
         return switch (item.kind()) {
-            case GRADIENT -> seat.current().ownRoots.contains(item);
+            case GRADIENT -> context.current().ownRoots.contains(item);
             case REDUCED ->
-                item.step() == seat.current().step && seat.current().reduced.get(b);
+                item.step() == context.current().step && context.current().reduced.get(b);
             case WEIGHTS -> updated.contains(item) || (buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b));
             case STATE -> buckets.hasState(b, item.step()) && !buckets.isUpdating(b);
             case PREPARED -> false;

@@ -14,33 +14,33 @@ import org.steelworks.core.generation.GenerationPlan;
  * bucket if the state of the last decided step arrives before the next decision. Otherwise it requests the state again
  * at the next step.
  *
- * <p>Steps may be too short for a transfer. After {@link #PATIENCE} steps without an arrival, the member therefore
+ * <p>Steps may be too short for a transfer. After {@link #MAX_STEPS_WITHOUT_PROGRESS} steps without an arrival, the member therefore
  * delays its Prepared until one bucket's state has arrived.
  */
 final class LateState {
     /** The maximum number of concurrent state transfers, kept small so that they do not delay step traffic. */
-    static final int AT_ONCE = 2;
+    static final int MAX_IN_FLIGHT = 2;
 
-    static final int PATIENCE = 3;
-    private static final long ASK_AGAIN_NS = 400_000_000L;
+    static final int MAX_STEPS_WITHOUT_PROGRESS = 3;
+    private static final long RETRY_INTERVAL_NS = 400_000_000L;
 
     private final BitSet lacking = new BitSet();
     /** The time of the last state request for each bucket, since the last decision. */
-    private final Map<Integer, Long> askedNs = new HashMap<>();
+    private final Map<Integer, Long> requestedAtNs = new HashMap<>();
 
-    private boolean began;
-    private int stepsInVain;
+    private boolean hadMissingState;
+    private int stepsWithoutProgress;
 
-    /** @param has whether a bucket's state is at the plan's base step, or will be once pending updates finish */
-    void enter(GenerationPlan plan, int me, IntPredicate has) {
+    /** @param hasState whether a bucket's state is at the plan's base step, or will be once pending updates finish */
+    void enter(GenerationPlan plan, int selfIndex, IntPredicate hasState) {
         lacking.clear();
         for (int b = 0; b < plan.generation().buckets(); b++) {
-            boolean late = plan.sources()[b] >= 0 && plan.generation().primary(b) != me && !has.test(b);
-            lacking.set(b, late && plan.generation().holds(me, b));
+            boolean late = plan.sources()[b] >= 0 && plan.generation().primary(b) != selfIndex && !hasState.test(b);
+            lacking.set(b, late && plan.generation().holds(selfIndex, b));
         }
-        began = !lacking.isEmpty();
-        stepsInVain = 0;
-        askedNs.clear();
+        hadMissingState = !lacking.isEmpty();
+        stepsWithoutProgress = 0;
+        requestedAtNs.clear();
     }
 
     boolean lacks(int bucket) {
@@ -53,22 +53,22 @@ final class LateState {
 
     /** Returns whether this generation started with missing state and all of it has arrived. */
     boolean settled() {
-        return began && lacking.isEmpty();
+        return hadMissingState && lacking.isEmpty();
     }
 
     /** Returns whether the next decision must wait for a bucket's state. */
-    boolean holdsUp() {
-        return !lacking.isEmpty() && stepsInVain >= PATIENCE;
+    boolean blocksDecision() {
+        return !lacking.isEmpty() && stepsWithoutProgress >= MAX_STEPS_WITHOUT_PROGRESS;
     }
 
     void decided() {
-        stepsInVain++;
-        askedNs.clear();
+        stepsWithoutProgress++;
+        requestedAtNs.clear();
     }
 
     void arrived(int bucket) {
         lacking.clear(bucket);
-        stepsInVain = 0;
+        stepsWithoutProgress = 0;
     }
 
     /**
@@ -76,28 +76,28 @@ final class LateState {
      *
      * @param ready whether a bucket's weights are at that step
      */
-    void askStates(GenerationPlan plan, long decided, IntPredicate ready, StepPort port, long nowNs) {
-        int underWay = 0;
-        for (int b = lacking.nextSetBit(0); b >= 0 && underWay < AT_ONCE; b = lacking.nextSetBit(b + 1)) {
+    void requestStates(GenerationPlan plan, long decided, IntPredicate ready, StepPort port, long nowNs) {
+        int inFlight = 0;
+        for (int b = lacking.nextSetBit(0); b >= 0 && inFlight < MAX_IN_FLIGHT; b = lacking.nextSetBit(b + 1)) {
             if (ready.test(b)) {
-                underWay++;
-                Long before = askedNs.get(b);
-                if (before == null || nowNs - before >= ASK_AGAIN_NS) {
-                    askedNs.put(b, nowNs);
-                    port.ask(plan.generation().primary(b), List.of(Item.state(decided, b)));
+                inFlight++;
+                Long lastRequestNs = requestedAtNs.get(b);
+                if (lastRequestNs == null || nowNs - lastRequestNs >= RETRY_INTERVAL_NS) {
+                    requestedAtNs.put(b, nowNs);
+                    port.requestItems(plan.generation().primary(b), List.of(Item.state(decided, b)));
                 }
             }
         }
     }
 
     /** Asks primaries for the weights after {@code step}, which they send as soon as they have them. */
-    void askWeights(GenerationPlan plan, long step, StepPort port) {
+    void requestWeights(GenerationPlan plan, long step, StepPort port) {
         Map<Integer, List<Item>> byPeer = new HashMap<>();
         lacking.stream().forEach(b -> byPeer.computeIfAbsent(plan.generation().primary(b), peer -> new ArrayList<>())
                 .add(Item.weights(step, b)));
         byPeer.forEach((peer, items) -> {
-            for (int from = 0; from < items.size(); from += MissingItems.LIMIT) {
-                port.ask(peer, items.subList(from, Math.min(items.size(), from + MissingItems.LIMIT)));
+            for (int from = 0; from < items.size(); from += MissingItems.MAX_ITEMS) {
+                port.requestItems(peer, items.subList(from, Math.min(items.size(), from + MissingItems.MAX_ITEMS)));
             }
         });
     }

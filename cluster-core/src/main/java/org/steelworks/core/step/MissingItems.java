@@ -9,7 +9,7 @@ import java.util.List;
  */
 final class MissingItems {
     /** The maximum number of items per request, so that a request fits in one frame. */
-    static final int LIMIT = 256;
+    static final int MAX_ITEMS = 256;
 
     private final List<List<Item>> byPeer = new ArrayList<>();
 
@@ -20,7 +20,7 @@ final class MissingItems {
     }
 
     void add(int peer, Item item) {
-        if (byPeer.get(peer).size() < LIMIT) {
+        if (byPeer.get(peer).size() < MAX_ITEMS) {
             byPeer.get(peer).add(item);
         }
     }
@@ -28,7 +28,7 @@ final class MissingItems {
     void ask(StepPort port) {
         for (int peer = 0; peer < byPeer.size(); peer++) {
             if (!byPeer.get(peer).isEmpty()) {
-                port.ask(peer, List.copyOf(byPeer.get(peer)));
+                port.requestItems(peer, List.copyOf(byPeer.get(peer)));
             }
         }
     }

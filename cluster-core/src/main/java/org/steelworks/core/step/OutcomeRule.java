@@ -42,10 +42,10 @@ public final class OutcomeRule {
         Digest128[] parts = new Digest128[spec.buckets()];
         for (Prepared share : prepared) {
             LeafSums leaves = share.leaves();
-            int each = leaves.figuresPerLeaf();
-            if (each > 0) {
-                figures = figures.length == 0 ? new double[each * losses.length] : figures;
-                System.arraycopy(leaves.figures(), 0, figures, each * share.firstLeaf(), leaves.figures().length);
+            int metricsPerLeaf = leaves.figuresPerLeaf();
+            if (metricsPerLeaf > 0) {
+                figures = figures.length == 0 ? new double[metricsPerLeaf * losses.length] : figures;
+                System.arraycopy(leaves.figures(), 0, figures, metricsPerLeaf * share.firstLeaf(), leaves.figures().length);
             }
             System.arraycopy(leaves.losses(), 0, losses, share.firstLeaf(), leaves.losses().length);
             targets += Arrays.stream(leaves.targets()).sum();
@@ -62,12 +62,12 @@ public final class OutcomeRule {
         // gives the gradient of the per-token mean.
         double divisor = spec.perToken() ? targets : spec.leaves();
         loss /= divisor;
-        double toMean = spec.leaves() / divisor;
-        double square = 0;
+        double meanScale = spec.leaves() / divisor;
+        double squaredNorm = 0;
         for (double bucketSquare : squares) {
-            square += bucketSquare;
+            squaredNorm += bucketSquare;
         }
-        double norm = StrictMath.sqrt(square) * toMean;
+        double norm = StrictMath.sqrt(squaredNorm) * meanScale;
         boolean finite = Double.isFinite(loss) && Double.isFinite(norm);
         double clip = spec.gradClip() > 0 ? Math.min(1.0, spec.gradClip() / (norm + CLIP_EPSILON)) : 1.0;
         boolean apply = finite && !skip;
@@ -77,7 +77,7 @@ public final class OutcomeRule {
                 apply ? appliedBefore + 1 : appliedBefore,
                 loss,
                 norm,
-                clip * toMean,
+                clip * meanScale,
                 spec.learningRate().applyAsDouble(step),
                 spec.digestFold().apply(parts),
                 null,
@@ -90,12 +90,12 @@ public final class OutcomeRule {
 
     /** Sums each logging metric in leaf order. */
     private static List<Double> sums(double[] figures, int leaves) {
-        int each = figures.length / leaves;
+        int metricsPerLeaf = figures.length / leaves;
         List<Double> sums = new ArrayList<>();
-        for (int figure = 0; figure < each; figure++) {
+        for (int figure = 0; figure < metricsPerLeaf; figure++) {
             double sum = 0;
             for (int leaf = 0; leaf < leaves; leaf++) {
-                sum += figures[leaf * each + figure];
+                sum += figures[leaf * metricsPerLeaf + figure];
             }
             sums.add(sum);
         }

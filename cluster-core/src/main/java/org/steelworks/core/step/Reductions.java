@@ -12,7 +12,7 @@ import org.steelworks.core.leaf.LeafTree;
  * relay, finishes the tree of each bucket whose primary it is, and forwards reduced buckets to their holders.
  */
 final class Reductions {
-    private final Seat seat;
+    private final Seat context;
     private final int buckets;
     private final StepPort port;
     /** The number of reductions running on the device. They sum in place in the buffers of received roots. */
@@ -20,8 +20,8 @@ final class Reductions {
     /** The number of running reductions from older generations. No root may be accepted until they finish. */
     private int stale;
 
-    Reductions(Seat seat, int buckets, StepPort port) {
-        this.seat = seat;
+    Reductions(Seat context, int buckets, StepPort port) {
+        this.context = context;
         this.buckets = buckets;
         this.port = port;
     }
@@ -39,16 +39,16 @@ final class Reductions {
     /** Whether a peer's root is for this member, is still missing, and can be stored now. */
     boolean acceptsRoot(int peer, Item item) {
         return stale == 0
-                && seat.exchange().receiver(peer, item.bucket(), item.node()) == seat.index()
-                && !seat.stateFor(item.step()).hasRoot(item.bucket(), item.node());
+                && context.exchange().receiver(peer, item.bucket(), item.node()) == context.index()
+                && !context.stateFor(item.step()).hasRoot(item.bucket(), item.node());
     }
 
     void onOwnRoot(int bucket, LeafTree.Node node) {
-        Item item = Item.gradient(seat.current().step, bucket, node);
-        seat.current().ownRoots.add(item);
-        int receiver = seat.exchange().receiver(seat.index(), bucket, node);
-        if (receiver == seat.index()) {
-            seat.current().addRoot(bucket, node);
+        Item item = Item.gradient(context.current().step, bucket, node);
+        context.current().ownRoots.add(item);
+        int receiver = context.exchange().receiver(context.index(), bucket, node);
+        if (receiver == context.index()) {
+            context.current().addRoot(bucket, node);
             tryAdd(bucket);
         } else {
             port.send(receiver, item);
@@ -66,30 +66,30 @@ final class Reductions {
      * machine's partial sum if it is the relay.
      */
     void tryAdd(int bucket) {
-        Set<LeafTree.Node> present = seat.current().roots.get(bucket);
+        Set<LeafTree.Node> present = context.current().roots.get(bucket);
         if (present == null) {
             return;
         }
-        if (seat.primary(bucket) != seat.index()) {
+        if (context.primary(bucket) != context.index()) {
             trySum(bucket, present);
-        } else if (!seat.current().reducing.get(bucket)
-                && hasAll(present, seat.exchange().gathered(bucket))) {
-            seat.current().reducing.set(bucket);
+        } else if (!context.current().reducing.get(bucket)
+                && hasAll(present, context.exchange().gathered(bucket))) {
+            context.current().reducing.set(bucket);
             running++;
             port.reduce(
-                    seat.generation(),
-                    seat.current().step,
+                    context.generation(),
+                    context.current().step,
                     bucket,
-                    seat.exchange().gathered(bucket));
+                    context.exchange().gathered(bucket));
         }
     }
 
     private void trySum(int bucket, Set<LeafTree.Node> present) {
-        for (ExchangePlan.Sum sum : seat.exchange().sums(seat.index(), bucket)) {
+        for (ExchangePlan.Sum sum : context.exchange().sums(context.index(), bucket)) {
             if (hasAll(present, sum.parts())
-                    && seat.current().summing.add(Item.gradient(seat.current().step, bucket, sum.node()))) {
+                    && context.current().summing.add(Item.gradient(context.current().step, bucket, sum.node()))) {
                 running++;
-                port.sum(seat.generation(), seat.current().step, bucket, sum);
+                port.sum(context.generation(), context.current().step, bucket, sum);
             }
         }
     }
@@ -99,30 +99,30 @@ final class Reductions {
     }
 
     void onSummed(int bucket, LeafTree.Node node) {
-        Item item = Item.gradient(seat.current().step, bucket, node);
-        seat.current().ownRoots.add(item);
-        port.send(seat.primary(bucket), item);
+        Item item = Item.gradient(context.current().step, bucket, node);
+        context.current().ownRoots.add(item);
+        port.send(context.primary(bucket), item);
     }
 
     /** This member has reduced a bucket as its primary. */
     void onReduced(int bucket, double square, Digest128 digest) {
-        seat.current().squares.put(bucket, square);
-        seat.current().digests.put(bucket, digest);
+        context.current().squares.put(bucket, square);
+        context.current().digests.put(bucket, digest);
         forward(bucket);
     }
 
     /** Marks a bucket as reduced and sends it to the holders that get it from this member. */
     void forward(int bucket) {
-        seat.current().reduced.set(bucket);
-        for (int peer : seat.exchange().reducedTo(seat.index(), bucket)) {
-            port.send(peer, Item.reduced(seat.current().step, bucket));
+        context.current().reduced.set(bucket);
+        for (int peer : context.exchange().reducedReceivers(context.index(), bucket)) {
+            port.send(peer, Item.reduced(context.current().step, bucket));
         }
     }
 
     /** Whether this member has the reduced gradient of each bucket that it holds. */
     boolean isComplete() {
         for (int b = 0; b < buckets; b++) {
-            if (seat.holds(b) && !seat.current().reduced.get(b)) {
+            if (context.holds(b) && !context.current().reduced.get(b)) {
                 return false;
             }
         }
@@ -130,21 +130,21 @@ final class Reductions {
     }
 
     /** This member's Prepared for the current step. */
-    Prepared share(Digest128[] weightDigests, ValidationLosses validationLosses) {
-        StepState state = seat.current();
-        int[] mine = seat.primaryBuckets();
-        double[] squares = new double[mine.length];
-        Digest128[] gradients = new Digest128[mine.length];
-        for (int i = 0; i < mine.length; i++) {
-            squares[i] = state.squares.get(mine[i]);
-            gradients[i] = state.digests.get(mine[i]);
+    Prepared buildPrepared(Digest128[] weightDigests, ValidationLosses validationLosses) {
+        StepState state = context.current();
+        int[] primaryBuckets = context.primaryBuckets();
+        double[] squares = new double[primaryBuckets.length];
+        Digest128[] gradients = new Digest128[primaryBuckets.length];
+        for (int i = 0; i < primaryBuckets.length; i++) {
+            squares[i] = state.squares.get(primaryBuckets[i]);
+            gradients[i] = state.digests.get(primaryBuckets[i]);
         }
         return new Prepared(
                 state.step,
-                mine,
+                primaryBuckets,
                 squares,
                 gradients,
-                seat.range().from(),
+                context.range().from(),
                 state.leaves,
                 weightDigests,
                 validationLosses);
@@ -152,22 +152,22 @@ final class Reductions {
 
     /** Adds the roots and the reduced gradient of a bucket that have not arrived yet. */
     void addMissing(MissingItems missing, int bucket) {
-        boolean primary = seat.primary(bucket) == seat.index();
-        if (primary && !seat.current().reducing.get(bucket)) {
-            addMissing(missing, bucket, seat.exchange().gathered(bucket));
+        boolean primary = context.primary(bucket) == context.index();
+        if (primary && !context.current().reducing.get(bucket)) {
+            addMissing(missing, bucket, context.exchange().gathered(bucket));
         }
-        for (ExchangePlan.Sum sum : seat.exchange().sums(seat.index(), bucket)) {
+        for (ExchangePlan.Sum sum : context.exchange().sums(context.index(), bucket)) {
             addMissing(missing, bucket, sum.parts());
         }
-        if (!primary && seat.holds(bucket) && !seat.current().reduced.get(bucket)) {
-            missing.add(seat.exchange().comesFrom(seat.index(), bucket), Item.reduced(seat.current().step, bucket));
+        if (!primary && context.holds(bucket) && !context.current().reduced.get(bucket)) {
+            missing.add(context.exchange().sender(context.index(), bucket), Item.reduced(context.current().step, bucket));
         }
     }
 
     private void addMissing(MissingItems missing, int bucket, List<ExchangePlan.Root> roots) {
         for (ExchangePlan.Root root : roots) {
-            if (root.from() != seat.index() && !seat.current().hasRoot(bucket, root.node())) {
-                missing.add(root.from(), Item.gradient(seat.current().step, bucket, root.node()));
+            if (root.from() != context.index() && !context.current().hasRoot(bucket, root.node())) {
+                missing.add(root.from(), Item.gradient(context.current().step, bucket, root.node()));
             }
         }
     }

@@ -5,14 +5,14 @@ package org.steelworks.core.step;
  * the delay doubles up to 400 ms so that a slow peer is not flooded.
  */
 final class RepairTimer {
-    static final long FIRST_NS = 50_000_000L;
-    static final long LONGEST_NS = 400_000_000L;
+    static final long INITIAL_DELAY_NS = 50_000_000L;
+    static final long MAX_DELAY_NS = 400_000_000L;
 
-    private long waitNs = FIRST_NS;
+    private long waitNs = INITIAL_DELAY_NS;
     private long sinceNs;
 
     void reset(long nowNs) {
-        waitNs = FIRST_NS;
+        waitNs = INITIAL_DELAY_NS;
         sinceNs = nowNs;
     }
 
@@ -24,8 +24,8 @@ final class RepairTimer {
         return nowNs - sinceNs >= waitNs;
     }
 
-    void asked(long nowNs) {
+    void onRequestSent(long nowNs) {
         sinceNs = nowNs;
-        waitNs = Math.min(LONGEST_NS, waitNs * 2);
+        waitNs = Math.min(MAX_DELAY_NS, waitNs * 2);
     }
 }

@@ -8,29 +8,29 @@ final class SnapshotTurn {
     private long step = -1;
     private long generation;
     private boolean writing;
-    private long named = -1;
+    private long requestedStep = -1;
 
     /** Clears the timed checkpoint on entering a generation. The coordinator requests it again if it is still due. */
     void generation() {
-        named = -1;
+        requestedStep = -1;
     }
 
     void name(long timedStep) {
-        named = timedStep;
+        requestedStep = timedStep;
     }
 
-    boolean isNamed(long ofStep) {
-        return ofStep == named;
+    boolean isRequested(long ofStep) {
+        return ofStep == requestedStep;
     }
 
-    /** Returns whether this step's snapshot is in progress or done, and began in generation {@code since} or later. */
-    boolean has(long ofStep, long since) {
-        return step == ofStep && generation >= since;
+    /** Returns whether this step's snapshot is in progress or done, and began in generation {@code minGeneration} or later. */
+    boolean has(long ofStep, long minGeneration) {
+        return step == ofStep && generation >= minGeneration;
     }
 
-    /** Returns whether a snapshot from before generation {@code since} is still being written. */
-    boolean isStale(long since) {
-        return writing && generation < since;
+    /** Returns whether a snapshot from before generation {@code minGeneration} is still being written. */
+    boolean isStale(long minGeneration) {
+        return writing && generation < minGeneration;
     }
 
     boolean isWriting() {

@@ -53,7 +53,7 @@ public final class StepMachine {
     private final StepSpec spec;
     private final OutcomeRule outcomes;
     private final StepPort port;
-    private final Seat seat = new Seat();
+    private final Seat context = new Seat();
     private final RepairTimer repair = new RepairTimer();
     private final UnrecordedSteps unrecorded = new UnrecordedSteps();
     private final WeightDigests digests = new WeightDigests();
@@ -85,12 +85,12 @@ public final class StepMachine {
         this.port = port;
         this.buckets = new BucketVersions(spec.buckets());
         this.progress = new StepProgress(buckets, unrecorded, validation, port);
-        this.catchUp = new CatchUp(seat, progress, buckets, repair, port);
-        this.blocks = new BlockWindow(seat, port);
-        this.reductions = new Reductions(seat, buckets.count(), port);
-        this.admission = new ItemAdmission(seat, progress, buckets, reductions);
-        this.sender = new ItemSender(seat, progress, buckets, port);
-        this.reports = new StepReports(spec, seat, progress, unrecorded, digests, validation, port);
+        this.catchUp = new CatchUp(context, progress, buckets, repair, port);
+        this.blocks = new BlockWindow(context, port);
+        this.reductions = new Reductions(context, buckets.count(), port);
+        this.admission = new ItemAdmission(context, progress, buckets, reductions);
+        this.sender = new ItemSender(context, progress, buckets, port);
+        this.reports = new StepReports(spec, context, progress, unrecorded, digests, validation, port);
     }
 
     public Phase phase() {
@@ -103,17 +103,17 @@ public final class StepMachine {
 
     /** Number of the generation this member is in or was last in; 0 before the first. */
     public long generation() {
-        return seat.generation();
+        return context.generation();
     }
 
     /** This member's index in its generation, or -1. */
     public int index() {
-        return seat.index();
+        return context.index();
     }
 
     /** Returns the current plan, or null. */
     public GenerationPlan plan() {
-        return seat.plan();
+        return context.plan();
     }
 
     /** Version of a bucket's compute weights; -1 while they are being replaced. */
@@ -131,7 +131,7 @@ public final class StepMachine {
 
     /** Whether a result from the device belongs to the step in progress. */
     private boolean isComputing(long generation, long step) {
-        return generation == generation() && phase == Phase.STEPPING && step == seat.current().step;
+        return generation == generation() && phase == Phase.STEPPING && step == context.current().step;
     }
 
     // ---- inputs from the coordinator
@@ -163,24 +163,24 @@ public final class StepMachine {
         boolean outdated = newPlan.data().outdates(progress.report());
         reductions.generationEnded();
         sender.generationEnded();
-        seat.enter(newPlan, self, tree);
+        context.enter(newPlan, self, tree);
         if (computing) {
             port.cancelCompute();
         }
-        if (seat.index() < 0) {
+        if (context.index() < 0) {
             enter(Phase.IDLE);
             return;
         }
         progress.adoptBase(newPlan, outdated);
         digests.clear();
-        validation.want(null);
+        validation.assign(null);
         snapshots.generation();
         if (snapshots.isStale(newPlan.savesSince())) {
             port.cancelSnapshot();
         }
-        seat.late().enter(newPlan, seat.index(), held()::get);
+        context.late().enter(newPlan, context.index(), held()::get);
         onRecorded(newPlan.recordedThrough());
-        seat.startAfter(progress.decided());
+        context.startAfter(progress.decided());
         reports.generationBegins();
         blocks.clear();
         enter(Phase.CATCHING_UP);
@@ -212,18 +212,18 @@ public final class StepMachine {
         if (phase != Phase.CATCHING_UP || !catchUp.isComplete() || waitsForSnapshot()) {
             return;
         }
-        GenerationPlan plan = seat.plan();
+        GenerationPlan plan = context.plan();
         long decided = progress.decided();
         enter(decided >= plan.lastStep() ? Phase.FINISHING : Phase.STEPPING);
         port.report(new StepNotice.Ready(generation()));
         // Joining members copy state from their peers, so check that the existing replicas agree.
-        boolean shared = plan.base().source() == Base.Source.MEMBERS && seat.members() > 1 && phase == Phase.STEPPING;
-        digest(progress.isDigested(spec) || shared);
+        boolean compareReplicas = plan.base().source() == Base.Source.MEMBERS && context.members() > 1 && phase == Phase.STEPPING;
+        digest(progress.isDigested(spec) || compareReplicas);
         // A recorded step was already validated. The initial weights count as validated once step 1 is recorded.
         boolean unrecordedBase = decided == 0
                 ? plan.recordedThrough() <= 0
                 : plan.decision() != null && decided > plan.recordedThrough();
-        wantValidation(unrecordedBase || plan.validation() == BaseValidation.MAKE_UP);
+        scheduleValidation(unrecordedBase || plan.validation() == BaseValidation.MAKE_UP);
         if (plan.validation() == BaseValidation.SKIP) {
             validation.skipRest();
         }
@@ -239,12 +239,12 @@ public final class StepMachine {
     }
 
     private boolean mustSaveBase() {
-        return seat.plan().snapshotBase()
-                && !snapshots.has(progress.decided(), seat.plan().savesSince());
+        return context.plan().snapshotBase()
+                && !snapshots.has(progress.decided(), context.plan().savesSince());
     }
 
     private boolean savesAfter(long step) {
-        return spec.snapshotDue().test(step) || snapshots.isNamed(step);
+        return spec.snapshotDue().test(step) || snapshots.isRequested(step);
     }
 
     /** Whether this member cannot continue, or the run cannot end, until the snapshot under way has ended. */
@@ -252,17 +252,17 @@ public final class StepMachine {
         return snapshots.isWriting()
                 && switch (phase) {
                     case CATCHING_UP -> mustSaveBase();
-                    case STEPPING -> savesAfter(seat.current().step);
+                    case STEPPING -> savesAfter(context.current().step);
                     case FINISHING -> true;
                     case IDLE, STOPPED -> false;
                 };
     }
 
     private void snapshot() {
-        int[] own = seat.primaryBuckets();
-        if (own.length > 0) {
+        int[] primaryBuckets = context.primaryBuckets();
+        if (primaryBuckets.length > 0) {
             snapshots.begin(progress.decided(), generation());
-            port.snapshot(generation(), progress.decided(), progress.appliedSteps(), own);
+            port.snapshot(generation(), progress.decided(), progress.appliedSteps(), primaryBuckets);
         }
     }
 
@@ -273,9 +273,9 @@ public final class StepMachine {
         tryPrepare(nowNs);
     }
 
-    private void wantValidation(boolean unrecorded) {
+    private void scheduleValidation(boolean unrecorded) {
         boolean due = unrecorded && spec.validationDue().test(progress.decided());
-        validation.want(due ? ValidationLosses.share(spec.validationBatches(), seat.index(), seat.members()) : null);
+        validation.assign(due ? ValidationLosses.share(spec.validationBatches(), context.index(), context.members()) : null);
     }
 
     /** Starts a due validation once all weights are at the decided step. */
@@ -309,16 +309,16 @@ public final class StepMachine {
             digests.clear();
             return;
         }
-        IntStream copies = buckets.statesOf(progress.decided()).stream().filter(b -> seat.primary(b) != seat.index());
-        port.digestWeights(generation(), progress.decided(), digests.begin(seat.primaryBuckets(), copies));
+        IntStream copies = buckets.statesOf(progress.decided()).stream().filter(b -> context.primary(b) != context.index());
+        port.digestWeights(generation(), progress.decided(), digests.begin(context.primaryBuckets(), copies));
     }
 
     /** Handles the requested bucket digests of the weights after {@code step}. */
-    public void onDigested(long generation, long step, Digest128[] made, long nowNs) {
+    public void onDigested(long generation, long step, Digest128[] bucketDigests, long nowNs) {
         if (generation != generation() || step != progress.decided() || !digests.outstanding()) {
             return;
         }
-        digests.made(made);
+        digests.complete(bucketDigests);
         if (phase == Phase.FINISHING) {
             reports.finished();
         } else {
@@ -338,19 +338,19 @@ public final class StepMachine {
         }
         buckets.loaded(bucket, state, progress.decided());
         if (state) {
-            seat.late().arrived(bucket);
+            context.late().arrived(bucket);
         }
         checkCaughtUp(nowNs);
     }
 
     /** Records the end of a write. Returns true if its result was invalidated in the meantime. */
     private boolean endWrite(long nowNs) {
-        boolean givenUp = buckets.isDraining();
+        boolean invalidated = buckets.isDraining();
         if (buckets.writeEnded() && phase == Phase.CATCHING_UP) {
             catchUp.fetchMissing(nowNs, true);
             checkCaughtUp(nowNs);
         }
-        return givenUp;
+        return invalidated;
     }
 
     // ---- one step
@@ -372,19 +372,19 @@ public final class StepMachine {
 
     private void tryCompute(long nowNs) {
         tryValidate();
-        StepState current = seat.current();
-        boolean free = phase == Phase.STEPPING
+        StepState current = context.current();
+        boolean canCompute = phase == Phase.STEPPING
                 && !current.computing
                 && !validation.outstanding()
                 && !buckets.isUpdating()
                 && !unrecorded.isFull()
-                && current.step <= seat.plan().lastStep();
-        if (free && blocks.arePresent()) {
+                && current.step <= context.plan().lastStep();
+        if (canCompute && blocks.arePresent()) {
             current.computing = true;
             current.computingNs = nowNs;
             current.blocksWaitNs = current.blocksMissedNs < 0 ? 0 : nowNs - current.blocksMissedNs;
-            port.compute(generation(), current.step, seat.range(), awaitedWeights());
-        } else if (free && current.blocksMissedNs < 0) {
+            port.compute(generation(), current.step, context.range(), awaitedWeights());
+        } else if (canCompute && current.blocksMissedNs < 0) {
             current.blocksMissedNs = nowNs;
         }
     }
@@ -401,8 +401,8 @@ public final class StepMachine {
         if (!isComputing(generation, step)) {
             return;
         }
-        seat.current().leaves = leaves;
-        reports.computed(nowNs - seat.current().computingNs);
+        context.current().leaves = leaves;
+        reports.computed(nowNs - context.current().computingNs);
         repair.reset(nowNs);
         tryPrepare(nowNs);
     }
@@ -442,38 +442,38 @@ public final class StepMachine {
 
     private void tryPrepare(long nowNs) {
         if (phase != Phase.STEPPING
-                || seat.current().leaves == null
+                || context.current().leaves == null
                 || digests.outstanding()
-                || seat.isPrepared()
-                || seat.late().holdsUp()
+                || context.isPrepared()
+                || context.late().blocksDecision()
                 || waitsForSnapshot()
                 || !reductions.isComplete()) {
             return;
         }
-        Prepared share = reductions.share(digests.own(), validation.losses());
-        seat.current().prepared[seat.index()] = share;
+        Prepared share = reductions.buildPrepared(digests.primaryDigests(), validation.losses());
+        context.current().prepared[context.index()] = share;
         // the step can be applied only to the held buckets, so other state from older generations is of no use
-        buckets.keepStateOf(seat::holds);
-        if (progress.decided() == seat.plan().base().step()) {
-            port.retainState(seat.plan().generation().heldBy(seat.index()));
+        buckets.keepStateOf(context::holds);
+        if (progress.decided() == context.plan().base().step()) {
+            port.retainState(context.plan().generation().heldBy(context.index()));
         }
-        progress.prepare(seat.current().step, generation());
+        progress.prepare(context.current().step, generation());
         repair.reset(nowNs);
         sender.sendPrepared(share);
-        seat.late().askWeights(seat.plan(), seat.current().step, port);
+        context.late().requestWeights(context.plan(), context.current().step, port);
         tryDecide(nowNs);
     }
 
     private void tryDecide(long nowNs) {
-        if (phase != Phase.STEPPING || !seat.current().allPrepared()) {
+        if (phase != Phase.STEPPING || !context.current().allPrepared()) {
             return;
         }
-        StepState current = seat.current();
+        StepState current = context.current();
         List<Prepared> shares = Arrays.asList(current.prepared);
         if (reports.copyDiffers(shares)) {
             return;
         }
-        boolean skipped = seat.plan().skipStep() == current.step;
+        boolean skipped = context.plan().skipStep() == current.step;
         OutcomeRule.Outcome outcome = outcomes.decide(current.step, progress.appliedSteps(), skipped, shares);
         if (!outcome.finite() && !skipped) {
             reports.nonFinite(outcome);
@@ -481,7 +481,7 @@ public final class StepMachine {
         }
         Double validationLoss =
                 ValidationLosses.mean(shares.stream().map(Prepared::validation).toList());
-        unrecorded.measured(
+        unrecorded.addMeasurements(
                 progress.decided(), progress.isDigested(spec) ? outcomes.weightsDigest(shares) : null, validationLoss);
         Decision outcomeDecision = progress.decided() == 0
                 ? outcome.decision().withValidationLossBefore(validationLoss)
@@ -489,20 +489,20 @@ public final class StepMachine {
         long durationNs = nowNs - stepStartNs;
         progress.decide(current.step, generation(), outcomeDecision);
         reports.stable();
-        seat.late().decided();
-        progress.apply(new StableStep(outcomeDecision, durationNs, current.blocksWaitNs), seat.keptBuckets());
+        context.late().decided();
+        progress.apply(new StableStep(outcomeDecision, durationNs, current.blocksWaitNs), context.keptBuckets());
         // Request validation now, not after the update. A member without buckets has no update and would start the next
         // step first.
-        wantValidation(true);
+        scheduleValidation(true);
         advance(nowNs);
     }
 
     private void advance(long nowNs) {
-        seat.advance();
+        context.advance();
         blocks.dropOld();
         stepStartNs = nowNs;
         repair.reset(nowNs);
-        if (seat.current().step <= seat.plan().lastStep()) {
+        if (context.current().step <= context.plan().lastStep()) {
             blocks.request();
         }
     }
@@ -543,13 +543,13 @@ public final class StepMachine {
         if (savesAfter(step)) {
             snapshot();
         }
-        if (progress.decided() >= seat.plan().lastStep()) {
+        if (progress.decided() >= context.plan().lastStep()) {
             enter(Phase.FINISHING);
             tryValidate();
             reports.finished();
             return;
         }
-        if (seat.late().settled()) {
+        if (context.late().settled()) {
             port.report(new StepNotice.Settled(generation()));
         }
         tryCompute(nowNs);
@@ -562,17 +562,17 @@ public final class StepMachine {
      * Returns whether this member needs an item. If so, the destination buffer is invalid until the item has arrived.
      */
     public boolean claim(int peer, Item item) {
-        return takes(item) && admission.claim(peer, item, phase);
+        return phaseAccepts(item) && admission.claim(peer, item, phase);
     }
 
     /**
      * Returns whether the current phase accepts the item. A finishing member still accepts weights, which it or the
      * peers that it relays to need for the final validation.
      */
-    private boolean takes(Item item) {
+    private boolean phaseAccepts(Item item) {
         return switch (phase) {
             case STEPPING, CATCHING_UP -> true;
-            case FINISHING -> item.kind() == ItemKind.WEIGHTS && validation.isWanted();
+            case FINISHING -> item.kind() == ItemKind.WEIGHTS && validation.isScheduled();
             case IDLE, STOPPED -> false;
         };
     }
@@ -580,14 +580,14 @@ public final class StepMachine {
     /** Called while items are arriving, to postpone resend requests. */
     public void onArriving(long nowNs) {
         // A background state transfer does not show that the step's own items are arriving.
-        if (phase != Phase.STEPPING || seat.late().isComplete()) {
+        if (phase != Phase.STEPPING || context.late().isComplete()) {
             repair.progress(nowNs);
         }
     }
 
     /** Called when a claimed item has arrived in full. */
     public void onItem(int peer, Item item, long nowNs) {
-        if (!takes(item)) {
+        if (!phaseAccepts(item)) {
             return;
         }
         int b = item.bucket();
@@ -596,7 +596,7 @@ public final class StepMachine {
         }
         switch (item.kind()) {
             case GRADIENT -> {
-                StepState state = seat.stateFor(item.step());
+                StepState state = context.stateFor(item.step());
                 if (state.step == item.step()) {
                     state.addRoot(b, item.node());
                     if (phase == Phase.STEPPING) {
@@ -605,13 +605,13 @@ public final class StepMachine {
                 }
             }
             case REDUCED -> {
-                if (item.step() == seat.current().step) {
+                if (item.step() == context.current().step) {
                     reductions.forward(b);
                     tryPrepare(nowNs);
                 }
             }
             case WEIGHTS -> {
-                buckets.weightsAreOf(b, item.step());
+                buckets.setWeightsVersion(b, item.step());
                 if (item.step() == progress.decided()) {
                     port.weightsArrived(b);
                 }
@@ -620,8 +620,8 @@ public final class StepMachine {
                 tryCompute(nowNs);
             }
             case STATE -> {
-                buckets.stateIsOf(b, item.step());
-                seat.late().arrived(b);
+                buckets.setStateVersion(b, item.step());
+                context.late().arrived(b);
                 checkCaughtUp(nowNs);
                 tryPrepare(nowNs);
             }
@@ -633,13 +633,13 @@ public final class StepMachine {
         if (!claim(peer, Item.prepared(share.step()))) {
             return;
         }
-        seat.stateFor(share.step()).prepared[peer] = share;
+        context.stateFor(share.step()).prepared[peer] = share;
         repair.progress(nowNs);
         tryDecide(nowNs);
     }
 
     /** Handles a peer's resend request by sending the items that this member has. */
-    public void onAsked(int peer, List<Item> missing) {
+    public void onResendRequest(int peer, List<Item> missing) {
         if (phase != Phase.IDLE && phase != Phase.STOPPED) {
             sender.resend(peer, missing);
         }
@@ -658,22 +658,22 @@ public final class StepMachine {
         } else if (phase == Phase.STEPPING) {
             tickStepping(nowNs);
         } else if (phase == Phase.FINISHING && repair.due(nowNs)) {
-            repair.asked(nowNs);
-            if (validation.isWanted()) {
+            repair.onRequestSent(nowNs);
+            if (validation.isScheduled()) {
                 admission.missing().ask(port);
             }
             reports.finished();
         } else if (phase == Phase.STOPPED && repair.due(nowNs)) {
             // if the coordinator died after sending Stop, its successor believes that this generation still runs
-            repair.asked(nowNs);
-            port.report(new StepNotice.Overdue(generation(), seat.current().step, List.of()));
+            repair.onRequestSent(nowNs);
+            port.report(new StepNotice.Overdue(generation(), context.current().step, List.of()));
         }
     }
 
     private StepNotice.Heartbeat heartbeat() {
         Progress device = port.progress();
         boolean stepping =
-                phase == Phase.STEPPING && seat.current().step <= seat.plan().lastStep();
+                phase == Phase.STEPPING && context.current().step <= context.plan().lastStep();
         if (device.activity() == Activity.IDLE && waitsForSnapshot()) {
             device = device.withActivity(Activity.SAVING);
         } else if (device.activity() == Activity.IDLE && stepping && !blocks.arePresent()) {
@@ -689,11 +689,11 @@ public final class StepMachine {
     }
 
     private void tickStepping(long nowNs) {
-        if (seat.current().step > seat.plan().lastStep()) {
+        if (context.current().step > context.plan().lastStep()) {
             return;
         }
         if (repair.due(nowNs)) {
-            repair.asked(nowNs);
+            repair.onRequestSent(nowNs);
             admission.missing().ask(port);
             if (!blocks.arePresent()) {
                 blocks.request();
@@ -701,9 +701,9 @@ public final class StepMachine {
         }
         reports.repeatStable(nowNs);
         tryCompute(nowNs);
-        if (!seat.isPrepared()) {
+        if (!context.isPrepared()) {
             long decided = progress.decided();
-            seat.late().askStates(seat.plan(), decided, b -> buckets.hasWeights(b, decided), port, nowNs);
+            context.late().requestStates(context.plan(), decided, b -> buckets.hasWeights(b, decided), port, nowNs);
         }
     }
 }

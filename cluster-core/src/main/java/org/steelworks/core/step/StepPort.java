@@ -70,10 +70,10 @@ public interface StepPort {
     void sendPrepared(int peer, Prepared prepared);
 
     /** Asks a peer to resend items. */
-    void ask(int peer, List<Item> missing);
+    void requestItems(int peer, List<Item> missing);
 
     /** Requests the token blocks of these leaves for steps {@code first} to {@code last}, inclusive. */
-    void wantBlocks(long generation, long first, long last, LeafRange leaves);
+    void requestBlocks(long generation, long first, long last, LeafRange leaves);
 
     /**
      * Saves this member's primary buckets at {@code step} without blocking training. Calls back

@@ -64,7 +64,7 @@ final class StepProgress {
                 prepared,
                 preparedIn,
                 held(),
-                decided < 0 ? new BitSet() : buckets.weightsSoonOf(decided),
+                decided < 0 ? new BitSet() : buckets.expectedWeightsOf(decided),
                 enteredIn,
                 decision,
                 unrecorded.decisions());
@@ -72,7 +72,7 @@ final class StepProgress {
 
     /** Buckets whose state this member has as of its decided step, once updates and loads under way are done. */
     BitSet held() {
-        return decided < 0 ? new BitSet() : buckets.statesSoonOf(decided);
+        return decided < 0 ? new BitSet() : buckets.expectedStatesOf(decided);
     }
 
     /**
@@ -84,19 +84,19 @@ final class StepProgress {
         Base base = plan.base();
         long target = base.step();
         boolean fromMembers = base.source() == Base.Source.MEMBERS;
-        Decision known = plan.decision();
-        boolean behind = !outdated && decided == target - 1 && prepared == target && preparedIn == plan.decidedIn();
-        if (fromMembers && behind && known != null) {
-            apply(StableStep.unmeasured(known), buckets.statesOf(decided));
+        Decision baseDecision = plan.decision();
+        boolean missedDecision = !outdated && decided == target - 1 && prepared == target && preparedIn == plan.decidedIn();
+        if (fromMembers && missedDecision && baseDecision != null) {
+            apply(StableStep.unmeasured(baseDecision), buckets.statesOf(decided));
             decidedIn = plan.decidedIn();
         } else if (!fromMembers || decided != target || outdated) {
             // Finished and pending loads of an earlier generation stay valid if the base is the same.
             if (decided != target || outdated || !base.equals(loadedFrom)) {
-                buckets.forgetAll();
-                validation.forget();
+                buckets.invalidateAll();
+                validation.reset();
             }
             loadedFrom = fromMembers ? null : base;
-            decision = known;
+            decision = baseDecision;
             decidedIn = plan.decidedIn();
             unrecorded.clear();
         }
@@ -104,10 +104,10 @@ final class StepProgress {
         prepared = target;
         enteredIn = plan.generation().number();
         appliedSteps = base.appliedSteps();
-        if (known != null && target > plan.recordedThrough() && unrecorded.last() < target) {
-            decision = known;
+        if (baseDecision != null && target > plan.recordedThrough() && unrecorded.last() < target) {
+            decision = baseDecision;
             decidedIn = plan.decidedIn();
-            unrecorded.add(StableStep.unmeasured(known));
+            unrecorded.add(StableStep.unmeasured(baseDecision));
         }
     }
 
@@ -123,10 +123,10 @@ final class StepProgress {
     }
 
     /** Starts the optimizer update of the given buckets. */
-    void apply(StableStep step, BitSet of) {
+    void apply(StableStep step, BitSet targetBuckets) {
         decision = step.decision();
-        validation.forget();
+        validation.reset();
         unrecorded.add(step);
-        port.apply(decision, buckets.update(of));
+        port.apply(decision, buckets.startUpdate(targetBuckets));
     }
 }

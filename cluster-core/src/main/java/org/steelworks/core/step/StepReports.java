@@ -8,10 +8,10 @@ import org.steelworks.core.protocol.StepNotice;
 final class StepReports {
     private static final long RESEND_STABLE_NS = 1_000_000_000L;
     /** Steps between two speed reports. */
-    private static final int SPEED_SAID_EVERY = 4;
+    private static final int SPEED_REPORT_INTERVAL = 4;
 
     private final StepSpec spec;
-    private final Seat seat;
+    private final Seat context;
     private final StepProgress progress;
     private final UnrecordedSteps unrecorded;
     private final WeightDigests digests;
@@ -24,14 +24,14 @@ final class StepReports {
 
     StepReports(
             StepSpec spec,
-            Seat seat,
+            Seat context,
             StepProgress progress,
             UnrecordedSteps unrecorded,
             WeightDigests digests,
             ValidationTurn validation,
             StepPort port) {
         this.spec = spec;
-        this.seat = seat;
+        this.context = context;
         this.progress = progress;
         this.unrecorded = unrecorded;
         this.digests = digests;
@@ -46,12 +46,12 @@ final class StepReports {
     /** Reports the speed of this member every few steps, and any wait for data. */
     void computed(long durationNs) {
         // Member 0 reports its data wait as part of its stable steps.
-        if (seat.index() != 0 && seat.current().blocksWaitNs > 0) {
-            port.report(new StepNotice.Waited(seat.generation(), seat.current().step, seat.current().blocksWaitNs));
+        if (context.index() != 0 && context.current().blocksWaitNs > 0) {
+            port.report(new StepNotice.Waited(context.generation(), context.current().step, context.current().blocksWaitNs));
         }
         leavesNs = Math.min(leavesNs, durationNs);
-        if (seat.members() > 1 && seat.current().step % SPEED_SAID_EVERY == 0) {
-            port.report(new StepNotice.Computed(seat.generation(), seat.current().step, leavesNs));
+        if (context.members() > 1 && context.current().step % SPEED_REPORT_INTERVAL == 0) {
+            port.report(new StepNotice.Computed(context.generation(), context.current().step, leavesNs));
             leavesNs = Long.MAX_VALUE;
         }
     }
@@ -61,11 +61,11 @@ final class StepReports {
      * the next step has arrived.
      */
     void stable() {
-        if (seat.index() != 0) {
+        if (context.index() != 0) {
             return;
         }
         port.report(new StepNotice.Stable(
-                seat.generation(), progress.decided(), unrecorded.through(progress.decided() - 1)));
+                context.generation(), progress.decided(), unrecorded.through(progress.decided() - 1)));
     }
 
     void repeatStable(long nowNs) {
@@ -78,9 +78,9 @@ final class StepReports {
     /** Reports the first replica whose digest differs from its primary's, and returns whether there is one. */
     boolean copyDiffers(List<Prepared> shares) {
         for (int peer = 0; peer < shares.size(); peer++) {
-            int bucket = digests.differing(shares.get(peer));
+            int bucket = digests.firstMismatch(shares.get(peer));
             if (bucket >= 0) {
-                port.report(new StepNotice.Differs(seat.generation(), progress.decided(), bucket, peer));
+                port.report(new StepNotice.Differs(context.generation(), progress.decided(), bucket, peer));
                 return true;
             }
         }
@@ -88,10 +88,10 @@ final class StepReports {
     }
 
     void nonFinite(OutcomeRule.Outcome outcome) {
-        if (!seat.current().reportedNonFinite) {
-            seat.current().reportedNonFinite = true;
+        if (!context.current().reportedNonFinite) {
+            context.current().reportedNonFinite = true;
             port.report(new StepNotice.NonFinite(
-                    seat.generation(), seat.current().step, outcome.decision().gradientDigest(), outcome.reason()));
+                    context.generation(), context.current().step, outcome.decision().gradientDigest(), outcome.reason()));
         }
     }
 
@@ -102,11 +102,11 @@ final class StepReports {
         }
         stable();
         port.report(new StepNotice.Finished(
-                seat.generation(),
+                context.generation(),
                 progress.decided(),
                 progress.lastStep(),
-                Arrays.stream(seat.primaryBuckets()).boxed().toList(),
-                progress.isDigested(spec) ? List.of(digests.own()) : List.of(),
+                Arrays.stream(context.primaryBuckets()).boxed().toList(),
+                progress.isDigested(spec) ? List.of(digests.primaryDigests()) : List.of(),
                 validation.losses()));
     }
 }

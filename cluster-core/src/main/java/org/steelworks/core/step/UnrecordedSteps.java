@@ -10,7 +10,7 @@ import org.steelworks.core.generation.StableStep;
 /** Steps that a member has decided and the coordinator has not recorded yet, in order. */
 final class UnrecordedSteps {
     /** The maximum number of unrecorded steps. At the limit, the member pauses until the coordinator records some. */
-    static final int LIMIT = 4096;
+    static final int MAX_STEPS = 4096;
 
     private final Deque<StableStep> steps = new ArrayDeque<>();
 
@@ -23,7 +23,7 @@ final class UnrecordedSteps {
     }
 
     boolean isFull() {
-        return steps.size() >= LIMIT;
+        return steps.size() >= MAX_STEPS;
     }
 
     /** Returns the newest unrecorded step, or -1. */
@@ -42,7 +42,7 @@ final class UnrecordedSteps {
      * Attaches measurements taken after the decision, if {@code step} is still the newest unrecorded step. Null values
      * are ignored.
      */
-    void measured(long step, Digest128 weightsDigest, Double validationLoss) {
+    void addMeasurements(long step, Digest128 weightsDigest, Double validationLoss) {
         if (last() == step && weightsDigest != null) {
             steps.addLast(steps.removeLast().withWeightsDigest(weightsDigest));
         }
@@ -57,7 +57,7 @@ final class UnrecordedSteps {
     }
 
     List<StableStep> through(long step) {
-        return steps.stream().filter(one -> one.step() <= step).toList();
+        return steps.stream().filter(entry -> entry.step() <= step).toList();
     }
 
     List<Decision> decisions() {

@@ -11,7 +11,7 @@ import org.steelworks.core.leaf.LeafRange;
  * so a new generation does not recompute them. Not thread-safe.
  */
 final class ValidationTurn {
-    private final Map<Integer, Double> known = new HashMap<>();
+    private final Map<Integer, Double> lossByBatch = new HashMap<>();
     /** The batches that this member has to report, or null if no validation is due. */
     private LeafRange share;
 
@@ -21,13 +21,13 @@ final class ValidationTurn {
     private int next;
 
     /** Clears the cached losses because the weights have changed. */
-    void forget() {
-        known.clear();
-        want(null);
+    void reset() {
+        lossByBatch.clear();
+        assign(null);
     }
 
     /** @param batches this member's share in the present generation, or null if no validation is due */
-    void want(LeafRange batches) {
+    void assign(LeafRange batches) {
         share = batches;
         next = batches == null ? 0 : batches.from();
         running = null;
@@ -40,7 +40,7 @@ final class ValidationTurn {
     }
 
     /** Whether the members validate the last decided step, even if this one has no batches or has finished them. */
-    boolean isWanted() {
+    boolean isScheduled() {
         return share != null;
     }
 
@@ -54,7 +54,7 @@ final class ValidationTurn {
     }
 
     private int firstUnknown() {
-        while (next < share.to() && known.containsKey(next)) {
+        while (next < share.to() && lossByBatch.containsKey(next)) {
             next++;
         }
         return next;
@@ -64,7 +64,7 @@ final class ValidationTurn {
     LeafRange begin() {
         int from = firstUnknown();
         int to = from;
-        while (to < share.to() && !known.containsKey(to)) {
+        while (to < share.to() && !lossByBatch.containsKey(to)) {
             to++;
         }
         running = new LeafRange(from, to);
@@ -76,7 +76,7 @@ final class ValidationTurn {
         if (running == null) {
             return false;
         }
-        known.put(batch, loss);
+        lossByBatch.put(batch, loss);
         running = batch == running.to() - 1 ? null : running;
         return running == null;
     }
@@ -91,7 +91,7 @@ final class ValidationTurn {
                 : new ValidationLosses(
                         share.from(),
                         IntStream.range(share.from(), share.to())
-                                .mapToObj(known::get)
+                                .mapToObj(lossByBatch::get)
                                 .toList());
     }
 }

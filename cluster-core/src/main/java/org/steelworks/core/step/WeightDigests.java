@@ -13,16 +13,16 @@ import org.steelworks.core.digest.Digest128;
 final class WeightDigests {
     private static final Digest128[] NONE = {};
 
-    private final Map<Integer, Digest128> copies = new HashMap<>();
-    private Digest128[] own = NONE;
-    private int[] asked = {};
-    private int primaries;
+    private final Map<Integer, Digest128> replicaDigests = new HashMap<>();
+    private Digest128[] primaryDigests = NONE;
+    private int[] requestedBuckets = {};
+    private int primaryCount;
     private boolean outstanding;
 
     /** Discards the digests of an earlier step. */
     void clear() {
-        own = NONE;
-        copies.clear();
+        primaryDigests = NONE;
+        replicaDigests.clear();
         outstanding = false;
     }
 
@@ -36,9 +36,9 @@ final class WeightDigests {
     int[] begin(int[] primary, IntStream copied) {
         clear();
         outstanding = true;
-        primaries = primary.length;
-        asked = IntStream.concat(Arrays.stream(primary), copied).toArray();
-        return asked;
+        primaryCount = primary.length;
+        requestedBuckets = IntStream.concat(Arrays.stream(primary), copied).toArray();
+        return requestedBuckets;
     }
 
     /** Returns whether digests are still being computed. */
@@ -46,23 +46,23 @@ final class WeightDigests {
         return outstanding;
     }
 
-    void made(Digest128... digests) {
+    void complete(Digest128... digests) {
         outstanding = false;
-        own = Arrays.copyOf(digests, primaries);
-        for (int i = primaries; i < digests.length; i++) {
-            copies.put(asked[i], digests[i]);
+        primaryDigests = Arrays.copyOf(digests, primaryCount);
+        for (int i = primaryCount; i < digests.length; i++) {
+            replicaDigests.put(requestedBuckets[i], digests[i]);
         }
     }
 
     /** Returns the digests of the primary buckets in order, or an empty array if none are due. */
-    Digest128[] own() {
-        return own;
+    Digest128[] primaryDigests() {
+        return primaryDigests;
     }
 
     /** Returns the first bucket whose replica differs from the primary's digest in {@code share}, or -1. */
-    int differing(Prepared share) {
+    int firstMismatch(Prepared share) {
         for (int i = 0; i < share.weightsDigests().length; i++) {
-            Digest128 copy = copies.get(share.buckets()[i]);
+            Digest128 copy = replicaDigests.get(share.buckets()[i]);
             if (copy != null && !copy.equals(share.weightsDigests()[i])) {
                 return share.buckets()[i];
             }

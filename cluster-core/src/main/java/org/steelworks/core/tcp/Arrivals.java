@@ -20,7 +20,7 @@ final class Arrivals {
     private final int maxConnections;
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicLong reads = new AtomicLong();
-    /** Keyed by {@link FrameKey#fromAnybody}. Accessed only on the owner's thread. */
+    /** Keyed by {@link FrameKey#withoutSender}. Accessed only on the owner's thread. */
     private final Map<FrameKey, Arrival> granted = new HashMap<>();
 
     Arrivals(TcpSink sink, Executor owner, int maxConnections) {
@@ -45,7 +45,7 @@ final class Arrivals {
         owner.execute(() -> {
             ByteBuffer memory = isReceiving(arrival.key) ? null : sink.destination(arrival.key, arrival.total);
             if (memory != null) {
-                granted.put(arrival.key.fromAnybody(), arrival);
+                granted.put(arrival.key.withoutSender(), arrival);
                 arrival.grant(memory);
             }
             answered.run();
@@ -63,7 +63,7 @@ final class Arrivals {
     // ---- the owner's thread
 
     private void end(Arrival arrival, boolean complete) {
-        if (!granted.remove(arrival.key.fromAnybody(), arrival)) {
+        if (!granted.remove(arrival.key.withoutSender(), arrival)) {
             return;
         }
         if (complete) {
@@ -74,12 +74,12 @@ final class Arrivals {
     }
 
     boolean isReceiving(FrameKey key) {
-        return !granted.isEmpty() && granted.containsKey(key.fromAnybody());
+        return !granted.isEmpty() && granted.containsKey(key.withoutSender());
     }
 
-    void abandon(Predicate<FrameKey> which) {
+    void abandon(Predicate<FrameKey> filter) {
         for (Arrival arrival : List.copyOf(granted.values())) {
-            if (which.test(arrival.key)) {
+            if (filter.test(arrival.key)) {
                 end(arrival, false);
             }
         }

@@ -38,7 +38,7 @@ abstract class Connection implements IoThread.Handler {
     }
 
     /** Called once, after the socket was closed. */
-    abstract void onClosed(String why);
+    abstract void onClosed(String reason);
 
     final void attach(SocketChannel socket, int interest) throws IOException {
         channel = socket;
@@ -91,20 +91,20 @@ abstract class Connection implements IoThread.Handler {
     }
 
     @Override
-    public final void close(String why) {
+    public final void close(String reason) {
         if (closed) {
             return;
         }
         closed = true;
         thread.remove(this);
         if (channel != null) {
-            LOG.debug("closing {}: {}", channel, why);
+            LOG.debug("closing {}: {}", channel, reason);
             try {
                 channel.close();
             } catch (IOException e) {
                 LOG.debug("a TCP socket was not closed cleanly", e);
             }
         }
-        onClosed(why);
+        onClosed(reason);
     }
 }

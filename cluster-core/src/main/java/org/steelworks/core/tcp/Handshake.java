@@ -25,12 +25,12 @@ import javax.crypto.spec.SecretKeySpec;
  */
 final class Handshake {
     private static final byte[] MAGIC = "STEELTC1".getBytes(StandardCharsets.US_ASCII);
-    private static final int RANDOM = 16;
-    private static final int PROOF = 32;
+    private static final int NONCE_BYTES = 16;
+    private static final int PROOF_BYTES = 32;
 
-    static final int GREETING = MAGIC.length + RANDOM;
-    static final int REQUEST = RANDOM + PROOF;
-    static final int ANSWER = PROOF;
+    static final int GREETING = MAGIC.length + NONCE_BYTES;
+    static final int REQUEST = NONCE_BYTES + PROOF_BYTES;
+    static final int ANSWER = PROOF_BYTES;
 
     private static final List<SecretKeySpec> PUBLIC = List.of(new SecretKeySpec(MAGIC, "HmacSHA256"));
     private static final SecureRandom SOURCE = new SecureRandom();
@@ -41,8 +41,8 @@ final class Handshake {
 
     private final Supplier<List<SecretKeySpec>> secrets;
     private final int stream;
-    private final byte[] ofReceiver = new byte[RANDOM];
-    private final byte[] ofSender = new byte[RANDOM];
+    private final byte[] receiverNonce = new byte[NONCE_BYTES];
+    private final byte[] senderNonce = new byte[NONCE_BYTES];
 
     /**
      * @param secrets the cluster's current secrets, or an empty list
@@ -54,22 +54,22 @@ final class Handshake {
     }
 
     ByteBuffer greeting() {
-        SOURCE.nextBytes(ofReceiver);
-        return ByteBuffer.allocate(GREETING).put(MAGIC).put(ofReceiver).flip();
+        SOURCE.nextBytes(receiverNonce);
+        return ByteBuffer.allocate(GREETING).put(MAGIC).put(receiverNonce).flip();
     }
 
     ByteBuffer request(ByteBuffer greeting) throws IOException {
         if (!greeting.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
             throw new IOException("another program listens on that port");
         }
-        greeting.get(MAGIC.length, ofReceiver);
-        SOURCE.nextBytes(ofSender);
-        return ByteBuffer.allocate(REQUEST).put(ofSender).put(proof(SENDER)).flip();
+        greeting.get(MAGIC.length, receiverNonce);
+        SOURCE.nextBytes(senderNonce);
+        return ByteBuffer.allocate(REQUEST).put(senderNonce).put(proof(SENDER)).flip();
     }
 
     boolean accepts(ByteBuffer request) {
-        request.get(0, ofSender);
-        return isProof(SENDER, request, RANDOM);
+        request.get(0, senderNonce);
+        return isProof(SENDER, request, NONCE_BYTES);
     }
 
     ByteBuffer answer(boolean accepted) {
@@ -92,8 +92,8 @@ final class Handshake {
     }
 
     private List<SecretKeySpec> current() {
-        List<SecretKeySpec> now = secrets.get();
-        return now.isEmpty() ? PUBLIC : now;
+        List<SecretKeySpec> configured = secrets.get();
+        return configured.isEmpty() ? PUBLIC : configured;
     }
 
     private byte[] proof(byte role) {
@@ -101,7 +101,7 @@ final class Handshake {
     }
 
     private boolean isProof(byte role, ByteBuffer message, int offset) {
-        byte[] given = new byte[PROOF];
+        byte[] given = new byte[PROOF_BYTES];
         message.get(offset, given);
         return current().stream().anyMatch(secret -> MessageDigest.isEqual(given, mac(secret, role, 0)));
     }
@@ -113,8 +113,8 @@ final class Handshake {
             mac.init(secret);
             mac.update(MAGIC);
             mac.update(purpose);
-            mac.update(ofReceiver);
-            mac.update(ofSender);
+            mac.update(receiverNonce);
+            mac.update(senderNonce);
             return mac.doFinal(ByteBuffer.allocate(Integer.BYTES + Long.BYTES)
                     .putInt(stream)
                     .putLong(epoch)

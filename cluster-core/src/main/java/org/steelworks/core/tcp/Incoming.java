@@ -72,19 +72,19 @@ final class Incoming extends Connection {
         }
         header = RecordHeader.decode(headerBytes.clear().array(), records++, seal);
         bodyBytes = 0;
-        Arrival before = unfinished[slot()];
+        Arrival previous = unfinished[slot()];
         if (header.offset() > 0) {
-            if (before == null
-                    || !before.key.equals(header.key())
-                    || before.total != header.total()
-                    || before.received != header.offset()) {
+            if (previous == null
+                    || !previous.key.equals(header.key())
+                    || previous.total != header.total()
+                    || previous.received != header.offset()) {
                 throw new IOException("a record does not continue its item");
             }
             return true;
         }
-        if (before != null) {
+        if (previous != null) {
             // the sender cancelled it
-            arrivals.ended(before, false);
+            arrivals.ended(previous, false);
         }
         unfinished[slot()] = new Arrival(header.key(), header.total());
         waitsForOwner = true;
@@ -178,7 +178,7 @@ final class Incoming extends Connection {
     }
 
     @Override
-    void onClosed(String why) {
+    void onClosed(String reason) {
         for (Arrival arrival : unfinished) {
             if (arrival != null) {
                 arrivals.ended(arrival, false);

@@ -29,7 +29,7 @@ final class IoThread implements AutoCloseable {
         void onTick() throws IOException;
 
         /** Idempotent. */
-        void close(String why);
+        void close(String reason);
     }
 
     /** Work on a handler's socket. */
@@ -45,14 +45,14 @@ final class IoThread implements AutoCloseable {
     private final Set<Handler> handlers = new LinkedHashSet<>();
     private volatile boolean running = true;
 
-    /** @param fatal receives an error that terminates the thread */
-    IoThread(String name, Consumer<Throwable> fatal) {
+    /** @param onFatalError receives an error that terminates the thread */
+    IoThread(String name, Consumer<Throwable> onFatalError) {
         try {
             this.selector = Selector.open();
         } catch (IOException e) {
             throw new UncheckedIOException("the TCP thread " + name + " cannot be started: " + e.getMessage(), e);
         }
-        this.thread = new Thread(() -> run(fatal), name);
+        this.thread = new Thread(() -> run(onFatalError), name);
         thread.setDaemon(true);
         thread.start();
     }
@@ -82,7 +82,7 @@ final class IoThread implements AutoCloseable {
         }
     }
 
-    private void run(Consumer<Throwable> fatal) {
+    private void run(Consumer<Throwable> onFatalError) {
         try (selector) {
             long tickedNs = System.nanoTime();
             while (running) {
@@ -102,7 +102,7 @@ final class IoThread implements AutoCloseable {
             runTasks();
             List.copyOf(handlers).forEach(handler -> handler.close("this worker is stopping"));
         } catch (Throwable e) {
-            fatal.accept(e);
+            onFatalError.accept(e);
         }
     }
 

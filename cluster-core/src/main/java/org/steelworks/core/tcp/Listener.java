@@ -102,10 +102,10 @@ final class Listener implements IoThread.Handler {
 
     /** The next tick opens the port again. */
     @Override
-    public void close(String why) {
+    public void close(String reason) {
         if (server == null && !warned) {
             warned = true;
-            LOG.warn("cannot listen on TCP port {} ({}): gradients arrive over UDP until it is free", address, why);
+            LOG.warn("cannot listen on TCP port {} ({}): gradients arrive over UDP until it is free", address, reason);
         }
         try {
             if (server != null) {
@@ -152,7 +152,7 @@ final class Listener implements IoThread.Handler {
         }
 
         @Override
-        void onClosed(String why) {
+        void onClosed(String reason) {
             callers.remove(this);
             refused.run();
         }

@@ -25,7 +25,7 @@ final class Outgoing extends Connection {
 
         void onDelivered(Departure item);
 
-        void onClosed(String why);
+        void onClosed(String reason);
     }
 
     private enum State {
@@ -221,7 +221,7 @@ final class Outgoing extends Connection {
     }
 
     @Override
-    void onClosed(String why) {
-        observer.onClosed(why);
+    void onClosed(String reason) {
+        observer.onClosed(reason);
     }
 }

@@ -85,9 +85,9 @@ final class RecordSeal {
     @SuppressWarnings("ReferenceEquality") // a list is replaced only when its content changes
     private void begin(long number) {
         record = number;
-        List<SecretKeySpec> now = source.get();
-        if (now != secrets || number / RECORDS_PER_KEY != epoch) {
-            secrets = now;
+        List<SecretKeySpec> currentSecrets = source.get();
+        if (currentSecrets != secrets || number / RECORDS_PER_KEY != epoch) {
+            secrets = currentSecrets;
             epoch = number / RECORDS_PER_KEY;
             key = keys.of(secrets.get(0), epoch);
         }

@@ -19,7 +19,7 @@ public final class TcpLink implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpLink.class);
 
     private static final long FIRST_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long LAST_RETRY_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long MAX_RETRY_NS = TimeUnit.SECONDS.toNanos(60);
 
     /** A shorter outage is usually a peer that was killed, and the next generation does not include it. */
     private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(3);
@@ -34,7 +34,7 @@ public final class TcpLink implements AutoCloseable {
     private final TcpTransport transport;
     private final String address;
     private final int stream;
-    private final int width;
+    private final int laneCount;
     private final List<Lane> lanes = new ArrayList<>();
     private final Map<FrameKey, Queued> queued = new HashMap<>();
     private int openLanes;
@@ -48,17 +48,17 @@ public final class TcpLink implements AutoCloseable {
 
     private record Queued(Departure item, Lane lane) {}
 
-    TcpLink(TcpTransport transport, String address, int stream, int width) {
+    TcpLink(TcpTransport transport, String address, int stream, int laneCount) {
         this.transport = transport;
         this.address = address;
         this.stream = stream;
-        this.width = width;
+        this.laneCount = laneCount;
         this.changedNs = transport.nowNs();
         connect();
     }
 
     public boolean isOpen() {
-        return openLanes == width;
+        return openLanes == laneCount;
     }
 
     /** Returns the cause if the link has been down for several seconds, or else an empty string. */
@@ -92,19 +92,19 @@ public final class TcpLink implements AutoCloseable {
     }
 
     /** Drops the items that match. */
-    public void cancel(Predicate<FrameKey> which) {
-        for (Queued one : List.copyOf(queued.values())) {
-            if (which.test(one.item.key)) {
-                one.item.cancel();
-                end(one, false);
+    public void cancel(Predicate<FrameKey> filter) {
+        for (Queued entry : List.copyOf(queued.values())) {
+            if (filter.test(entry.item.key)) {
+                entry.item.cancel();
+                end(entry, false);
             }
         }
     }
 
-    private void end(Queued one, boolean delivered) {
-        if (queued.remove(one.item.key, one)) {
-            one.lane.bytes -= one.item.bytes.capacity();
-            one.item.done.accept(delivered);
+    private void end(Queued entry, boolean delivered) {
+        if (queued.remove(entry.item.key, entry)) {
+            entry.lane.bytes -= entry.item.bytes.capacity();
+            entry.item.done.accept(delivered);
         }
     }
 
@@ -116,24 +116,24 @@ public final class TcpLink implements AutoCloseable {
     }
 
     private void connect() {
-        for (int i = 0; i < width; i++) {
+        for (int i = 0; i < laneCount; i++) {
             lanes.add(new Lane());
         }
         List<Outgoing> connections = lanes.stream().map(lane -> lane.connection).toList();
         transport.resolve(address, resolved -> connections.forEach(connection -> connection.connect(resolved)));
     }
 
-    private void fail(String why) {
+    private void fail(String reason) {
         long nowNs = transport.nowNs();
         if (isOpen()) {
-            LOG.info("the TCP link to {} is lost: {}", address, why);
+            LOG.info("the TCP link to {} is lost: {}", address, reason);
             // A link that fails soon after each start is tried less and less often.
-            retryNs = nowNs - changedNs >= LAST_RETRY_NS ? FIRST_RETRY_NS : retryNs;
+            retryNs = nowNs - changedNs >= MAX_RETRY_NS ? FIRST_RETRY_NS : retryNs;
             changedNs = nowNs;
         }
-        failure = why;
+        failure = reason;
         retryAtNs = nowNs + retryNs;
-        retryNs = Math.min(2 * retryNs, LAST_RETRY_NS);
+        retryNs = Math.min(2 * retryNs, MAX_RETRY_NS);
         disconnect();
     }
 
@@ -179,8 +179,8 @@ public final class TcpLink implements AutoCloseable {
         }
 
         @Override
-        public void onClosed(String why) {
-            post(() -> fail(why));
+        public void onClosed(String reason) {
+            post(() -> fail(reason));
         }
     }
 }

@@ -139,8 +139,8 @@ public final class TcpTransport implements AutoCloseable {
     }
 
     /** Gives up the partly received items that match. Waits at most for one record that is being written. */
-    public void abandon(Predicate<FrameKey> which) {
-        arrivals.abandon(which);
+    public void abandon(Predicate<FrameKey> filter) {
+        arrivals.abandon(filter);
     }
 
     /** Returns and resets the count of socket reads that delivered bytes of a wanted item. */
@@ -173,8 +173,8 @@ public final class TcpTransport implements AutoCloseable {
         return threads.get(senderTurn);
     }
 
-    void resolve(String address, Consumer<InetSocketAddress> then) {
-        resolver.execute(() -> then.accept(socketAddress(address)));
+    void resolve(String address, Consumer<InetSocketAddress> callback) {
+        resolver.execute(() -> callback.accept(socketAddress(address)));
     }
 
     /** Closes the port and all connections. */

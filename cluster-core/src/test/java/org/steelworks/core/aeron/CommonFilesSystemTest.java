@@ -31,7 +31,7 @@ class CommonFilesSystemTest {
     }
 
     /** Starts a {@link CommonProcess} and checks its first line of output. */
-    private Process start(String how, String line) throws Exception {
+    private Process start(String mode, String line) throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx128m",
@@ -40,7 +40,7 @@ class CommonFilesSystemTest {
                         System.getProperty("java.class.path"),
                         CommonProcess.class.getName(),
                         folder.toString(),
-                        how)
+                        mode)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         processes.add(process);
@@ -78,26 +78,26 @@ class CommonFilesSystemTest {
         return users;
     }
 
-    private CommonBuffer map(int[] fillings) throws IOException {
+    private CommonBuffer map(int[] fillCount) throws IOException {
         return new CommonFiles(folder).map(CommonProcess.NAME, CommonProcess.BYTES, bytes -> {
-            fillings[0]++;
+            fillCount[0]++;
             CommonProcess.fill(bytes);
         });
     }
 
     @Test
-    void whoComesFirstFillsItAndWhoGoesLastRemovesIt() throws Exception {
+    void firstUserFillsTheFileAndLastUserRemovesIt() throws Exception {
         Process first = start("use", "has 7");
-        int[] fillings = new int[1];
+        int[] fillCount = new int[1];
 
-        CommonBuffer ours = map(fillings);
+        CommonBuffer buffer = map(fillCount);
 
-        assertThat(fillings[0]).isZero();
-        assertThat(ours.bytes().isReadOnly()).isTrue();
-        assertThat(ours.bytes().get(CommonProcess.BYTES - 1)).isEqualTo((byte) 7);
+        assertThat(fillCount[0]).isZero();
+        assertThat(buffer.bytes().isReadOnly()).isTrue();
+        assertThat(buffer.bytes().get(CommonProcess.BYTES - 1)).isEqualTo((byte) 7);
         first.destroyForcibly().waitFor();
         start("use", "has 7");
-        ours.close();
+        buffer.close();
         assertThat(folder).as("another process uses it").isNotEmptyDirectory();
         stop();
         new CommonFiles(folder).removeUnused();
@@ -105,15 +105,15 @@ class CommonFilesSystemTest {
     }
 
     @Test
-    void whatIsHalfFilledIsFilledAnew() throws Exception {
+    void partlyFilledFileIsRefilled() throws Exception {
         start("hang", "filling").destroyForcibly().waitFor();
-        int[] fillings = new int[1];
+        int[] fillCount = new int[1];
 
-        CommonBuffer ours = map(fillings);
+        CommonBuffer buffer = map(fillCount);
 
-        assertThat(fillings[0]).isEqualTo(1);
-        assertThat(ours.bytes().get(0)).isEqualTo((byte) 7);
-        ours.close();
+        assertThat(fillCount[0]).isEqualTo(1);
+        assertThat(buffer.bytes().get(0)).isEqualTo((byte) 7);
+        buffer.close();
         assertThat(folder).isEmptyDirectory();
     }
 

@@ -22,13 +22,13 @@ final class CommonProcess {
         CommonBuffer buffer = new CommonFiles(Path.of(arguments[0])).map(NAME, BYTES, bytes -> {
             fill(bytes);
             if (hangs) {
-                say("filling");
+                printLine("filling");
                 while (System.in.read() >= 0) {
                     Thread.onSpinWait();
                 }
             }
         });
-        say("has " + buffer.bytes().get(BYTES - 1));
+        printLine("has " + buffer.bytes().get(BYTES - 1));
         while (System.in.read() >= 0) {
             Thread.onSpinWait();
         }
@@ -36,19 +36,19 @@ final class CommonProcess {
 
     /** Alternately maps and releases the buffer, once for each byte on stdin. */
     private static void rounds(CommonFiles files) throws IOException {
-        say("ready");
+        printLine("ready");
         while (System.in.read() >= 0) {
             boolean[] filled = new boolean[1];
             try (CommonBuffer buffer = files.map(NAME, BYTES, bytes -> {
                 filled[0] = true;
                 fill(bytes);
             })) {
-                say((filled[0] ? "filled " : "has ") + buffer.bytes().get(BYTES - 1));
+                printLine((filled[0] ? "filled " : "has ") + buffer.bytes().get(BYTES - 1));
                 if (System.in.read() < 0) {
                     return;
                 }
             }
-            say("released");
+            printLine("released");
         }
     }
 
@@ -58,7 +58,7 @@ final class CommonProcess {
         }
     }
 
-    private static void say(String line) {
+    private static void printLine(String line) {
         System.out.write((line + "\n").getBytes(StandardCharsets.UTF_8), 0, line.length() + 1);
         System.out.flush();
     }

@@ -82,7 +82,7 @@ class DataPlaneTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"share-memory = on", "share-memory = off", "force-udp = on"})
-    void shouldCarryItemsOfSharedMemoryByTheirPlaceWhereThePeerCanReadIt(String setting) {
+    void shouldSendOnlyTheLocationIfThePeerSharesMemory(String setting) {
         start(setting);
         Station sender = station("a", 1, LinkFaults.NONE);
         Station receiver = station("b", 2, LinkFaults.NONE);
@@ -105,7 +105,7 @@ class DataPlaneTest {
     }
 
     @Test
-    void shouldMissAnItemWhoseMemoryIsToBeOverwrittenAndTakeItOnceItIsSentAgain() {
+    void shouldDropAnInvalidatedItemAndAcceptItsResend() {
         start();
         Station sender = station("a", 1, LinkFaults.NONE);
         Station receiver = station("b", 2, LinkFaults.NONE);
@@ -115,7 +115,7 @@ class DataPlaneTest {
         receiver.expect(reduced(1), LARGE);
         assertThat(sender.send(receiver, reduced(0), payload)).isEqualTo(SendResult.SENT);
 
-        sender.plane().memory().renew(payload);
+        sender.plane().memory().invalidate(payload);
         payload.put(0, bytes(LARGE, 8), 0, LARGE);
         assertThat(sender.send(receiver, reduced(1), payload)).isEqualTo(SendResult.SENT);
         await("the second item", () -> receiver.has(reduced(1)), sender, receiver);
@@ -124,9 +124,9 @@ class DataPlaneTest {
         assertThat(receiver.abandoned()).containsExactly(reduced(0));
         assertThat(receiver.plane().counters().refused(FrameRefusal.MOVED)).isOne();
         assertThat(receiver.received(reduced(1))).isEqualTo(payload);
-        receiver.askAgain(sender);
+        receiver.requestMissing(sender);
         await("the request", () -> !sender.requests().isEmpty(), sender, receiver);
-        sender.repair(receiver);
+        sender.resendRequested(receiver);
         await("the first item", () -> receiver.has(reduced(0)), sender, receiver);
         assertThat(receiver.received(reduced(0))).isEqualTo(payload);
     }
@@ -150,15 +150,15 @@ class DataPlaneTest {
             receiver.expect(reduced(i), LARGE);
             assertThat(sender.send(receiver, reduced(i), payload)).isEqualTo(SendResult.SENT);
         }
-        long[] nextAskNs = {System.nanoTime()};
+        long[] nextRequestNs = {System.nanoTime()};
         await(
                 "repair",
                 () -> {
-                    if (System.nanoTime() - nextAskNs[0] > 0 && sender.plane().queued(receiver.name()) == 0) {
-                        receiver.askAgain(sender);
-                        nextAskNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50);
+                    if (System.nanoTime() - nextRequestNs[0] > 0 && sender.plane().queued(receiver.name()) == 0) {
+                        receiver.requestMissing(sender);
+                        nextRequestNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50);
                     }
-                    sender.repair(receiver);
+                    sender.resendRequested(receiver);
                     return receiver.has(reduced(0)) && receiver.has(reduced(1)) && receiver.has(reduced(2));
                 },
                 sender,
@@ -183,14 +183,14 @@ class DataPlaneTest {
         Station receiver = station("b", 2, LinkFaults.NONE);
         Station.connect(sender, receiver);
         ByteBuffer payload = bytes(1 << 20, 6);
-        int taken = 0;
+        int accepted = 0;
         SendResult result = SendResult.SENT;
 
-        while (result == SendResult.SENT && taken < 100) {
-            receiver.expect(reduced(taken), payload.capacity());
-            result = sender.send(receiver, reduced(taken), payload);
+        while (result == SendResult.SENT && accepted < 100) {
+            receiver.expect(reduced(accepted), payload.capacity());
+            result = sender.send(receiver, reduced(accepted), payload);
             sender.plane().doWork();
-            taken += result == SendResult.SENT ? 1 : 0;
+            accepted += result == SendResult.SENT ? 1 : 0;
         }
 
         assertThat(result).isEqualTo(SendResult.BACK_PRESSURED);
@@ -199,7 +199,7 @@ class DataPlaneTest {
         FrameKey small = FrameKey.prepared(RUN, GENERATION, 9, 0);
         receiver.expect(small, 10);
         assertThat(sender.send(receiver, small, bytes(10, 7))).isEqualTo(SendResult.SENT);
-        int items = taken;
+        int items = accepted;
         await("the backlog", () -> receiver.plane().counters().get(Counter.ITEMS_IN) == items + 1, sender, receiver);
         assertThat(receiver.received(reduced(items - 1))).isEqualTo(payload);
     }
@@ -230,7 +230,7 @@ class DataPlaneTest {
     }
 
     @Test
-    void shouldDropWhatWaitsOfAnOlderGenerationAndTellItsOwner() {
+    void shouldDropQueuedItemsOfOldGenerationsAndNotifyListeners() {
         start();
         Station sender = station("a", 1, LinkFaults.NONE);
         Station receiver = station("b", 2, LinkFaults.NONE);
@@ -252,30 +252,30 @@ class DataPlaneTest {
     }
 
     @Test
-    void shouldTakeFromOtherMachinesOnlyWhatIsEncryptedWithTheClustersSecret() throws Exception {
+    void shouldAcceptOnlyRemoteFramesEncryptedWithTheClusterSecret() throws Exception {
         Path key = Files.writeString(folder.resolve("data.key"), "0123456789abcdef0123456789abcdef");
         start("force-udp = on", "key-file = \"" + key + "\"");
         Station sender = station("a", 1, LinkFaults.NONE);
         Station receiver = station("b", 2, LinkFaults.NONE);
-        Station stranger = Station.open(
+        Station outsider = Station.open(
                 "c", 3, Station.settings(folder, "force-udp = on"), driver.driverFolder(), LinkFaults.NONE);
-        open.add(stranger);
+        open.add(outsider);
         Station.connect(sender, receiver);
-        Station.connect(stranger, receiver);
-        ByteBuffer sound = bytes(LARGE, 12);
+        Station.connect(outsider, receiver);
+        ByteBuffer validPayload = bytes(LARGE, 12);
         receiver.expect(reduced(0), LARGE);
         receiver.expect(reduced(1), 1000);
 
-        stranger.send(receiver, reduced(1), bytes(1000, 13));
-        sender.send(receiver, reduced(0), sound);
+        outsider.send(receiver, reduced(1), bytes(1000, 13));
+        sender.send(receiver, reduced(0), validPayload);
         await(
                 "the encrypted item",
                 () -> receiver.has(reduced(0)) && receiver.plane().counters().refused(FrameRefusal.SEAL) > 0,
                 sender,
                 receiver,
-                stranger);
+                outsider);
 
-        assertThat(receiver.received(reduced(0))).isEqualTo(sound);
+        assertThat(receiver.received(reduced(0))).isEqualTo(validPayload);
         assertThat(receiver.has(reduced(1))).isFalse();
     }
 
@@ -284,16 +284,16 @@ class DataPlaneTest {
         start("force-udp = on", "stream-sessions = 1");
         Station sender = station("a", 1, LinkFaults.NONE);
         Station receiver = station("b", 2, LinkFaults.NONE);
-        Station further = station("c", 3, LinkFaults.NONE);
+        Station extraSender = station("c", 3, LinkFaults.NONE);
         Station.connect(sender, receiver);
 
-        further.plane().connect(receiver.name(), receiver.plane().endpoint());
-        await("the refusal", () -> driver.errors() > 0, sender, receiver, further);
+        extraSender.plane().connect(receiver.name(), receiver.plane().endpoint());
+        await("the refusal", () -> driver.errors() > 0, sender, receiver, extraSender);
 
-        assertThat(further.plane().connected(receiver.name())).isFalse();
+        assertThat(extraSender.plane().connected(receiver.name())).isFalse();
         receiver.expect(reduced(0), 10);
         sender.send(receiver, reduced(0), bytes(10, 13));
-        await("the item", () -> receiver.has(reduced(0)), sender, receiver, further);
+        await("the item", () -> receiver.has(reduced(0)), sender, receiver, extraSender);
     }
 
     @Test
@@ -332,7 +332,7 @@ class DataPlaneTest {
     }
 
     @Test
-    void shouldReachANewIncarnationOfAPeerThatStoppedWithoutAWord() {
+    void shouldReachAPeerRestartedAfterACrash() {
         start("queued-items = 4");
         Station sender = station("a", 1, LinkFaults.NONE);
         Station killed = station("b", StreamPlan.inboxStream(2, 0), LinkFaults.NONE);
@@ -355,7 +355,7 @@ class DataPlaneTest {
     }
 
     @Test
-    void shouldSayThatNobodyReadsAndOpenAgainWhenSomebodyDoes() {
+    void shouldReportNotConnectedUntilASubscriberReturns() {
         start("reopen-first = 20 ms", "reopen-last = 50 ms");
         Station sender = station("a", 1, LinkFaults.NONE);
         Station early = station("b", 2, LinkFaults.NONE);
@@ -409,7 +409,7 @@ class DataPlaneTest {
     }
 
     @Test
-    void shouldGoOnWhenTheDriverRefusesOnePeersStream() {
+    void shouldContinueWhenTheDriverRefusesOnePeersStream() {
         start("reopen-first = 10 ms", "reopen-last = 10 ms");
         Station sender = station("a", 1, LinkFaults.NONE);
         Station receiver = station("b", 2, LinkFaults.NONE);
@@ -427,7 +427,7 @@ class DataPlaneTest {
     }
 
     @Test
-    void shouldThrowOutOfDoWorkWhatTheSinkThrows() {
+    void shouldPropagateSinkExceptions() {
         start();
         Station sender = station("a", 1, LinkFaults.NONE);
         Station receiver = station("b", 2, LinkFaults.NONE);
@@ -473,11 +473,11 @@ class DataPlaneTest {
 
     /** Sends random bytes over a valid Aeron stream. */
     private void forge(Station receiver, Random random, int frames) {
-        Endpoint at = receiver.plane().endpoint();
+        Endpoint endpoint = receiver.plane().endpoint();
         try (Aeron client = Aeron.connect(new Aeron.Context()
                         .aeronDirectoryName(driver.driverFolder().toString()));
                 ExclusivePublication forger =
-                        client.addExclusivePublication("aeron:udp?endpoint=" + at.udp(), at.stream())) {
+                        client.addExclusivePublication("aeron:udp?endpoint=" + endpoint.udp(), endpoint.stream())) {
             for (int i = 0; i < frames; i++) {
                 byte[] junk = new byte[80 + random.nextInt(1000)];
                 random.nextBytes(junk);

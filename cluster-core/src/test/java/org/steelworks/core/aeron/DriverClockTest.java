@@ -20,7 +20,7 @@ class DriverClockTest {
     Path folder;
 
     @Test
-    void shouldGoOnEvenlyForDriverAndClientsWhicheverWayTheWallClockJumps() throws Exception {
+    void shouldIgnoreWallClockJumps() throws Exception {
         ManualClock wall = new ManualClock(TimeUnit.DAYS.toNanos(20_000));
         ManualClock monotonic = new ManualClock(TimeUnit.MINUTES.toNanos(5));
         EpochClock driver = DriverClock.start(folder, wall, monotonic);
@@ -37,7 +37,7 @@ class DriverClockTest {
     }
 
     @Test
-    void shouldBeWhatARealDriverGoesBy() throws Exception {
+    void shouldBeUsedByARealDriver() throws Exception {
         AeronSettings settings = Station.settings(folder);
         try (MediaDriverOwner driver = MediaDriverOwner.start(settings, "clock", 0)) {
             assertThat(Files.exists(driver.driverFolder().resolveSibling("clock")))

@@ -57,19 +57,19 @@ class DriverKillSystemTest {
     @Test
     void shouldLoseTheDataPlaneWhenItsDriverIsKilledAndCleanUpAtTheNextStart() throws Exception {
         AeronSettings settings = Station.settings(folder, "driver-timeout = 2 s");
-        Station one = Station.open("a", 1, settings, driverFolder, LinkFaults.NONE);
-        Station other = Station.open("b", 2, settings, driverFolder, LinkFaults.NONE);
-        Station.connect(one, other);
+        Station first = Station.open("a", 1, settings, driverFolder, LinkFaults.NONE);
+        Station second = Station.open("b", 2, settings, driverFolder, LinkFaults.NONE);
+        Station.connect(first, second);
         long killedNs = System.nanoTime();
 
         process.destroyForcibly();
 
-        assertThatThrownBy(() -> Station.await("the loss", () -> false, one, other))
+        assertThatThrownBy(() -> Station.await("the loss", () -> false, first, second))
                 .isInstanceOf(DataPlaneLost.class)
                 .hasMessageContaining(driverFolder.toString());
         assertThat(System.nanoTime() - killedNs).isLessThan(TimeUnit.SECONDS.toNanos(10));
-        one.close();
-        other.close();
+        first.close();
+        second.close();
         try (MediaDriverOwner next = MediaDriverOwner.start(settings, "node-1", 1)) {
             assertThat(driverFolder).doesNotExist();
             assertThat(next.driverFolder()).isDirectory();

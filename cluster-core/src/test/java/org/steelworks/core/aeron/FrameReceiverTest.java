@@ -44,14 +44,14 @@ class FrameReceiverTest {
     }
 
     private final class Sink implements ChunkSink {
-        private boolean copiesItself;
+        private boolean readsInPlace;
         private RemoteItem remote;
         private ByteBuffer last;
 
         @Override
         public boolean onRemote(FrameKey key, int totalLength, RemoteItem item) {
             remote = item;
-            return copiesItself;
+            return readsInPlace;
         }
 
         @Override
@@ -72,12 +72,12 @@ class FrameReceiverTest {
     }
 
     @Test
-    void shouldCompleteAnItemOnceHoweverOftenItsChunksCome() {
+    void shouldCompleteAnItemOnceDespiteDuplicateChunks() {
         receiver.accept(RUN, 1);
         for (int round = 0; round < 3; round++) {
-            take(key(1, 0), TOTAL, 10, 10);
-            take(key(1, 0), TOTAL, 10, 10);
-            take(key(1, 0), TOTAL, 0, 10);
+            receiveChunk(key(1, 0), TOTAL, 10, 10);
+            receiveChunk(key(1, 0), TOTAL, 10, 10);
+            receiveChunk(key(1, 0), TOTAL, 0, 10);
         }
 
         assertThat(complete).containsExactly(key(1, 0));
@@ -88,11 +88,11 @@ class FrameReceiverTest {
     @Test
     void shouldRefuseAChunkOfAnotherTotalLength() {
         receiver.accept(RUN, 1);
-        take(key(1, 0), TOTAL, 0, 10);
-        take(key(1, 0), TOTAL + 1, 10, 11);
+        receiveChunk(key(1, 0), TOTAL, 0, 10);
+        receiveChunk(key(1, 0), TOTAL + 1, 10, 11);
         assertThat(counters.refused(FrameRefusal.CONFLICT)).isEqualTo(1);
 
-        take(key(1, 0), TOTAL, 10, 10);
+        receiveChunk(key(1, 0), TOTAL, 10, 10);
         assertThat(complete).containsExactly(key(1, 0));
     }
 
@@ -100,7 +100,7 @@ class FrameReceiverTest {
     void shouldGiveUpTheOldestItemWhenTooManyAreUnfinished() {
         receiver.accept(RUN, 1);
         for (int bucket = 0; bucket < 3; bucket++) {
-            take(key(1, bucket), TOTAL, 0, 10);
+            receiveChunk(key(1, bucket), TOTAL, 0, 10);
         }
 
         assertThat(abandoned).containsExactly(key(1, 0));
@@ -111,33 +111,33 @@ class FrameReceiverTest {
     @Test
     void shouldGiveUpItemsWhenTheirGenerationEndsOrTheirRunIsLeft() {
         receiver.accept(RUN, 1);
-        take(key(1, 0), TOTAL, 0, 10);
-        take(key(2, 0), TOTAL, 0, 10);
+        receiveChunk(key(1, 0), TOTAL, 0, 10);
+        receiveChunk(key(2, 0), TOTAL, 0, 10);
 
         receiver.accept(RUN, 2);
-        take(key(1, 0), TOTAL, 10, 10);
+        receiveChunk(key(1, 0), TOTAL, 10, 10);
         assertThat(abandoned).containsExactly(key(1, 0));
         assertThat(counters.refused(FrameRefusal.STALE)).isEqualTo(1);
 
         receiver.leave(RUN);
-        take(key(2, 0), TOTAL, 10, 10);
+        receiveChunk(key(2, 0), TOTAL, 10, 10);
         assertThat(abandoned).containsExactly(key(1, 0), key(2, 0));
         assertThat(counters.refused(FrameRefusal.OTHER_RUN)).isEqualTo(1);
         assertThat(complete).isEmpty();
     }
 
     @Test
-    void shouldCopyAnItemFromItsPlaceWhateverCameOfItInChunks() {
+    void shouldReplacePartialChunksWithTheSharedMemoryCopy() {
         receiver.accept(RUN, 1);
         ByteBuffer item = shared();
-        take(key(1, 0), TOTAL, 0, 10);
+        receiveChunk(key(1, 0), TOTAL, 0, 10);
 
-        assertThat(takePlace(key(1, 0), memory.find(item, 0, TOTAL))).isTrue();
+        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, TOTAL))).isTrue();
 
         assertThat(complete).containsExactly(key(1, 0));
         assertThat(sink.last).isEqualTo(item);
         assertThat(receiver.partialItems()).isZero();
-        assertThat(takePlace(key(1, 0), memory.find(item, 0, TOTAL))).isFalse();
+        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, TOTAL))).isFalse();
         assertThat(counters.refused(FrameRefusal.UNWANTED)).isOne();
     }
 
@@ -145,11 +145,11 @@ class FrameReceiverTest {
     void shouldGiveUpAnItemThatMovedBeforeItWasCopied() {
         receiver.accept(RUN, 1);
         ByteBuffer buffer = shared();
-        PlaceFrame place = memory.find(buffer, 0, TOTAL);
-        take(key(1, 0), TOTAL, 0, 10);
-        memory.renew(buffer);
+        PlaceFrame location = memory.find(buffer, 0, TOTAL);
+        receiveChunk(key(1, 0), TOTAL, 0, 10);
+        memory.invalidate(buffer);
 
-        assertThat(takePlace(key(1, 0), place)).isFalse();
+        assertThat(receiveLocation(key(1, 0), location)).isFalse();
 
         assertThat(complete).isEmpty();
         assertThat(abandoned).containsExactly(key(1, 0));
@@ -158,30 +158,30 @@ class FrameReceiverTest {
     }
 
     @Test
-    void shouldGiveUpAnItemThatIsSaidToLieBeyondItsFile() {
+    void shouldRejectALocationBeyondTheEndOfTheFile() {
         receiver.accept(RUN, 1);
-        PlaceFrame place = memory.find(shared(), 0, TOTAL);
+        PlaceFrame location = memory.find(shared(), 0, TOTAL);
 
-        for (long offset : new long[] {(place.offset() + 1) << 20, 1L << 32, Long.MAX_VALUE}) {
-            PlaceFrame beyond = new PlaceFrame(place.pid(), place.start(), place.file(), offset, place.edition());
-            assertThat(takePlace(key(1, 0), beyond)).isFalse();
+        for (long offset : new long[] {(location.offset() + 1) << 20, 1L << 32, Long.MAX_VALUE}) {
+            PlaceFrame beyond = new PlaceFrame(location.pid(), location.start(), location.file(), offset, location.edition());
+            assertThat(receiveLocation(key(1, 0), beyond)).isFalse();
         }
 
         assertThat(counters.refused(FrameRefusal.MOVED)).isEqualTo(3);
     }
 
     @Test
-    void shouldLeaveTheCopyingToASinkThatWantsIt() {
+    void shouldLetTheSinkReadInPlace() {
         receiver.accept(RUN, 1);
-        sink.copiesItself = true;
+        sink.readsInPlace = true;
         ByteBuffer item = shared();
 
-        assertThat(takePlace(key(1, 0), memory.find(item, 0, TOTAL))).isTrue();
+        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, TOTAL))).isTrue();
 
         try (RemoteItem.View view = sink.remote.open()) {
             assertThat(view.bytes()).isEqualTo(item);
             assertThat(view.intact()).isTrue();
-            memory.renew(item);
+            memory.invalidate(item);
             assertThat(view.intact()).isFalse();
         }
         assertThat(complete).isEmpty();
@@ -192,17 +192,17 @@ class FrameReceiverTest {
         return memory.allocate(TOTAL).put(Station.bytes(TOTAL, 3)).flip();
     }
 
-    private boolean takePlace(FrameKey key, PlaceFrame place) {
+    private boolean receiveLocation(FrameKey key, PlaceFrame location) {
         UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + PlaceFrame.LENGTH]);
-        frame.putBytes(FrameEncoder.HEADER_LENGTH, place.encode(), PlaceFrame.LENGTH);
-        new FrameEncoder().encodePlace(frame, 0, key, TOTAL);
-        return receiver.take(frame, 0, frame.capacity());
+        frame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), PlaceFrame.LENGTH);
+        new FrameEncoder().encodeLocation(frame, 0, key, TOTAL);
+        return receiver.handleFrame(frame, 0, frame.capacity());
     }
 
-    private void take(FrameKey key, int total, int offset, int chunk) {
+    private void receiveChunk(FrameKey key, int total, int offset, int chunk) {
         UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + chunk]);
         new FrameEncoder().encode(frame, 0, key, total, offset, chunk);
-        receiver.take(frame, 0, frame.capacity());
+        receiver.handleFrame(frame, 0, frame.capacity());
     }
 
     private static FrameKey key(long generation, int bucket) {

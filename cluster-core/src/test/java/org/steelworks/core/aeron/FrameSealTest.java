@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FrameSealTest {
-    private static final int AT = 3;
+    private static final int OFFSET = 3;
 
     @TempDir
     Path dir;
@@ -25,16 +25,16 @@ class FrameSealTest {
         return FrameSeal.of(Files.writeString(Files.createTempFile(dir, "key", ""), secret));
     }
 
-    private static byte[] sealed(FrameSeal seal, byte[] frame) {
-        UnsafeBuffer buffer = new UnsafeBuffer(new byte[AT + frame.length + FrameSeal.LENGTH]);
-        buffer.putBytes(AT, frame);
-        seal.seal(buffer, AT, frame.length);
-        byte[] out = new byte[frame.length + FrameSeal.LENGTH];
-        buffer.getBytes(AT, out);
+    private static byte[] encrypt(FrameSeal seal, byte[] frame) {
+        UnsafeBuffer buffer = new UnsafeBuffer(new byte[OFFSET + frame.length + FrameSeal.OVERHEAD_BYTES]);
+        buffer.putBytes(OFFSET, frame);
+        seal.seal(buffer, OFFSET, frame.length);
+        byte[] out = new byte[frame.length + FrameSeal.OVERHEAD_BYTES];
+        buffer.getBytes(OFFSET, out);
         return out;
     }
 
-    private static byte[] opened(FrameSeal seal, byte[] bytes) {
+    private static byte[] decrypt(FrameSeal seal, byte[] bytes) {
         UnsafeBuffer frame = seal.open(new UnsafeBuffer(bytes), 0, bytes.length);
         if (frame == null) {
             return null;
@@ -45,34 +45,34 @@ class FrameSealTest {
     }
 
     @Test
-    void shouldGiveOthersOfTheClusterTheFrameAndStrangersNothing() throws IOException {
+    void shouldDecryptOnlyUnmodifiedFramesWithTheSameSecret() throws IOException {
         FrameSeal sender = seal("a".repeat(32));
         FrameSeal member = seal("a".repeat(32));
-        FrameSeal stranger = seal("b".repeat(32));
+        FrameSeal outsider = seal("b".repeat(32));
         Random random = new Random(5);
         for (int length : new int[] {0, 1, 80, 1408, 8192}) {
             byte[] frame = new byte[length];
             random.nextBytes(frame);
-            byte[] first = sealed(sender, frame);
-            byte[] second = sealed(sender, frame);
+            byte[] first = encrypt(sender, frame);
+            byte[] second = encrypt(sender, frame);
 
-            assertThat(opened(member, first)).isEqualTo(frame);
-            assertThat(opened(member, second)).isEqualTo(frame);
+            assertThat(decrypt(member, first)).isEqualTo(frame);
+            assertThat(decrypt(member, second)).isEqualTo(frame);
             assertThat(first).as("equal frames do not look alike").isNotEqualTo(second);
-            assertThat(opened(stranger, first)).isNull();
+            assertThat(decrypt(outsider, first)).isNull();
             for (int i = 0; i < first.length; i += 1 + first.length / 50) {
                 byte[] changed = first.clone();
                 changed[i] ^= 1;
-                assertThat(opened(member, changed)).as("byte " + i).isNull();
+                assertThat(decrypt(member, changed)).as("byte " + i).isNull();
             }
-            assertThat(opened(member, java.util.Arrays.copyOf(first, first.length - 1)))
+            assertThat(decrypt(member, java.util.Arrays.copyOf(first, first.length - 1)))
                     .isNull();
         }
-        assertThat(opened(member, new byte[10])).isNull();
+        assertThat(decrypt(member, new byte[10])).isNull();
     }
 
     @Test
-    void shouldTakeANewSaltWhenAKeyHasSealedItsFrames() throws IOException {
+    void shouldChangeTheSaltAtTheFrameLimit() throws IOException {
         Path key = Files.writeString(dir.resolve("key"), "a".repeat(32));
         FrameSeal sender = new FrameSeal(DataKeys.watch(key), 3);
         FrameSeal member = FrameSeal.of(key);
@@ -80,8 +80,8 @@ class FrameSealTest {
         Map<String, Integer> framesBySalt = new LinkedHashMap<>();
 
         for (int i = 0; i < 7; i++) {
-            byte[] bytes = sealed(sender, frame);
-            assertThat(opened(member, bytes)).isEqualTo(frame);
+            byte[] bytes = encrypt(sender, frame);
+            assertThat(decrypt(member, bytes)).isEqualTo(frame);
             framesBySalt.merge(HexFormat.of().formatHex(bytes, bytes.length - 24, bytes.length - 8), 1, Integer::sum);
         }
 
@@ -99,14 +99,14 @@ class FrameSealTest {
         byte[] frame = {1, 2, 3};
 
         Files.writeString(key, before + "\n" + after);
-        await().until(() -> opened(member, sealed(rotated, frame)) != null);
-        assertThat(opened(member, sealed(old, frame))).isEqualTo(frame);
-        assertThat(opened(old, sealed(member, frame))).isEqualTo(frame);
+        await().until(() -> decrypt(member, encrypt(rotated, frame)) != null);
+        assertThat(decrypt(member, encrypt(old, frame))).isEqualTo(frame);
+        assertThat(decrypt(old, encrypt(member, frame))).isEqualTo(frame);
 
         Files.writeString(key, after);
-        await().until(() -> opened(member, sealed(old, frame)) == null);
-        assertThat(opened(old, sealed(member, frame))).isNull();
-        assertThat(opened(rotated, sealed(member, frame))).isEqualTo(frame);
+        await().until(() -> decrypt(member, encrypt(old, frame)) == null);
+        assertThat(decrypt(old, encrypt(member, frame))).isNull();
+        assertThat(decrypt(rotated, encrypt(member, frame))).isEqualTo(frame);
     }
 
     @Test

@@ -8,17 +8,17 @@ import org.steelworks.core.frame.FrameKey;
 /** Injects seeded random faults into a link's chunks. Used only on the data-plane thread. */
 public final class LossyLink implements LinkFaults {
     private final Random random;
-    private final Map<Fate, Double> shares;
+    private final Map<Fate, Double> probabilities;
     private final long delayNs;
     private final Map<Fate, Integer> drawn = new EnumMap<>(Fate.class);
 
     /**
-     * @param shares the probability of each fate, summing to at most 1; other chunks pass unchanged
+     * @param probabilities the probability of each fate, summing to at most 1; other chunks pass unchanged
      * @param delayNs how long delayed chunks are held
      */
-    public LossyLink(Random random, Map<Fate, Double> shares, long delayNs) {
+    public LossyLink(Random random, Map<Fate, Double> probabilities, long delayNs) {
         this.random = random;
-        this.shares = new EnumMap<>(shares);
+        this.probabilities = new EnumMap<>(probabilities);
         this.delayNs = delayNs;
     }
 
@@ -40,10 +40,10 @@ public final class LossyLink implements LinkFaults {
     }
 
     private Fate draw() {
-        double at = random.nextDouble();
-        for (Map.Entry<Fate, Double> share : shares.entrySet()) {
-            at -= share.getValue();
-            if (at < 0) {
+        double remaining = random.nextDouble();
+        for (Map.Entry<Fate, Double> share : probabilities.entrySet()) {
+            remaining -= share.getValue();
+            if (remaining < 0) {
                 return share.getKey();
             }
         }

@@ -34,14 +34,14 @@ class MediaDriverOwnerTest {
         try {
             Path kept = folderOf(living.pid(), ProcessStart.of(living.pid()).orElseThrow());
             Path reusedPid = folderOf(living.pid(), 1);
-            Path foreign = Files.createDirectory(folder.resolve("steel-notes"));
+            Path unrelated = Files.createDirectory(folder.resolve("steel-notes"));
 
             try (MediaDriverOwner owner = start(1)) {
                 assertThat(owner.driverFolder()).isDirectory();
                 assertThat(stale).doesNotExist();
                 assertThat(reusedPid).doesNotExist();
                 assertThat(kept).isDirectory();
-                assertThat(foreign).isDirectory();
+                assertThat(unrelated).isDirectory();
             }
         } finally {
             living.destroyForcibly();
@@ -50,23 +50,23 @@ class MediaDriverOwnerTest {
 
     @Test
     void shouldKeepItsFolderPrivateAndRemoveItInTheEnd() throws Exception {
-        Path own;
+        Path nodeFolder;
         try (MediaDriverOwner owner = start(1)) {
-            own = owner.driverFolder().getParent();
+            nodeFolder = owner.driverFolder().getParent();
             long pid = ProcessHandle.current().pid();
-            assertThat(own.getFileName().toString())
+            assertThat(nodeFolder.getFileName().toString())
                     .matches("steel-\\d+-node-1-" + pid + "-"
                             + ProcessStart.of(pid).orElseThrow());
-            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(own)))
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(nodeFolder)))
                     .isEqualTo("rwx------");
             assertThat(owner.errors()).isZero();
         }
-        assertThat(own).doesNotExist();
+        assertThat(nodeFolder).doesNotExist();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"1100 ms", "15 s", "10 m"})
-    void shouldStartWithAnyPatienceForClients(String clientTimeout) {
+    void shouldStartWithAnyClientTimeout(String clientTimeout) {
         AeronSettings settings = Station.settings(folder, "client-timeout = " + clientTimeout);
 
         try (MediaDriverOwner owner = MediaDriverOwner.start(settings, "node-1", 1)) {
@@ -89,11 +89,11 @@ class MediaDriverOwnerTest {
     void shouldTakeNoMoreSpaceThanTheCheckCounts() throws IOException {
         try (MediaDriverOwner owner = start(1);
                 Stream<Path> files = Files.walk(owner.driverFolder())) {
-            long taken = files.filter(Files::isRegularFile)
+            long usedBytes = files.filter(Files::isRegularFile)
                     .mapToLong(file -> file.toFile().length())
                     .sum();
 
-            assertThat(taken)
+            assertThat(usedBytes)
                     .isPositive()
                     .isLessThanOrEqualTo(StreamPlan.sharedMemoryBytes(1, 0, Station.settings(folder)));
         }

@@ -32,7 +32,7 @@ class PeerLinkTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldGoOnThroughAnotherStreamAtTheLastPositionOfOne(boolean udp) {
+    void shouldRollOverToANewStreamAtTheMaximumPosition(boolean udp) {
         AeronSettings settings = Station.settings(folder, "force-udp = " + udp);
         DataPlaneCounters counters = new DataPlaneCounters();
         List<Outcome> outcomes = new ArrayList<>();
@@ -40,8 +40,8 @@ class PeerLinkTest {
                 Station receiver = Station.open("b", 2, settings, driver.driverFolder(), LinkFaults.NONE);
                 Aeron client = Aeron.connect(new Aeron.Context()
                         .aeronDirectoryName(driver.driverFolder().toString()))) {
-            Endpoint own = new Endpoint("machine-1", 1, "127.0.0.1:0");
-            StreamPlan.Route route = StreamPlan.route(own, receiver.plane().endpoint(), settings);
+            Endpoint local = new Endpoint("machine-1", 1, "127.0.0.1:0");
+            StreamPlan.Route route = StreamPlan.route(local, receiver.plane().endpoint(), settings);
             PeerLink link = new PeerLink(
                     receiver.name(),
                     receiver.plane().endpoint(),
@@ -66,18 +66,18 @@ class PeerLinkTest {
     }
 
     @Test
-    void anItemThatWaitsIsNotQueuedOnceMoreWhenItsReaderAsksAgain() {
+    void shouldNotQueueTheSameItemTwice() {
         AeronSettings settings = Station.settings(folder, "force-udp = true");
         List<Outcome> outcomes = new ArrayList<>();
         try (MediaDriverOwner driver = MediaDriverOwner.start(settings, "node-1", 1);
                 Station receiver = Station.open("b", 2, settings, driver.driverFolder(), LinkFaults.NONE);
                 Aeron client = Aeron.connect(new Aeron.Context()
                         .aeronDirectoryName(driver.driverFolder().toString()))) {
-            Endpoint own = new Endpoint("machine-1", 1, "127.0.0.1:0");
+            Endpoint local = new Endpoint("machine-1", 1, "127.0.0.1:0");
             PeerLink link = new PeerLink(
                     receiver.name(),
                     receiver.plane().endpoint(),
-                    StreamPlan.route(own, receiver.plane().endpoint(), settings),
+                    StreamPlan.route(local, receiver.plane().endpoint(), settings),
                     new SenderContext(client, settings, LinkFaults.NONE, new DataPlaneCounters(), null, null),
                     System.nanoTime());
             receiver.expect(key(1), ITEM_BYTES);

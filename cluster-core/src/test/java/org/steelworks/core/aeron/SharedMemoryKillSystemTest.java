@@ -32,7 +32,7 @@ class SharedMemoryKillSystemTest {
     }
 
     @Test
-    void shouldReadWhatAKilledSenderLeftAloneAndNothingElse() throws Exception {
+    void shouldReadOnlyTheIntactItemsOfAKilledSender() throws Exception {
         Path driver = folder.resolve("aeron");
         process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -49,31 +49,31 @@ class SharedMemoryKillSystemTest {
                 .start();
         BufferedReader output =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        PlaceFrame left = place(output.readLine());
-        PlaceFrame overwritten = place(output.readLine());
+        PlaceFrame unchanged = parseLocation(output.readLine());
+        PlaceFrame overwritten = parseLocation(output.readLine());
         assertThat(output.readLine()).isEqualTo("ready");
         SharedFiles files = new SharedFiles(driver);
         SharedReader reader = new SharedReader(files);
         ByteBuffer read = ByteBuffer.allocateDirect(SharingProcess.BYTES);
-        assertThat(reader.copy(left, read)).isTrue();
+        assertThat(reader.copy(unchanged, read)).isTrue();
 
         process.destroyForcibly();
         assertThat(process.waitFor(10, TimeUnit.SECONDS)).isTrue();
 
         read.clear().put(new byte[SharingProcess.BYTES]).clear();
-        assertThat(reader.copy(left, read)).isTrue();
+        assertThat(reader.copy(unchanged, read)).isTrue();
         assertThat(read).isEqualTo(Station.bytes(SharingProcess.BYTES, SharingProcess.SEED));
         assertThat(reader.copy(overwritten, read)).isFalse();
 
         new SharedMemory(true, files).close();
-        reader.forget();
-        assertThat(reader.copy(left, read)).isFalse();
+        reader.unmapAll();
+        assertThat(reader.copy(unchanged, read)).isFalse();
         try (Stream<Path> all = Files.list(folder)) {
             assertThat(all).isEmpty();
         }
     }
 
-    private static PlaceFrame place(String line) {
+    private static PlaceFrame parseLocation(String line) {
         return PlaceFrame.decode(ByteBuffer.wrap(HexFormat.of().parseHex(line))).orElseThrow();
     }
 }

@@ -57,24 +57,24 @@ class SharedMemoryTest {
         buffer.put(Station.bytes(BYTES, 1)).flip();
 
         ByteBuffer part = buffer.slice(1000, 5000);
-        PlaceFrame place = memory.find(part, 64, 4000);
+        PlaceFrame location = memory.find(part, 64, 4000);
         ByteBuffer read = ByteBuffer.allocateDirect(4010).position(10);
 
-        assertThat(reader.copy(place, read)).isTrue();
+        assertThat(reader.copy(location, read)).isTrue();
         assertThat(read.position()).isEqualTo(10);
         assertThat(read).isEqualTo(part.slice(64, 4000));
-        try (RemoteItem.View view = reader.open(place, 4000)) {
+        try (RemoteItem.View view = reader.open(location, 4000)) {
             assertThat(view.bytes()).isEqualTo(part.slice(64, 4000));
             assertThat(view.bytes().isReadOnly()).isTrue();
-            memory.renew(memory.allocate(BYTES));
+            memory.invalidate(memory.allocate(BYTES));
             assertThat(view.intact()).isTrue();
-            memory.renew(part);
+            memory.invalidate(part);
             assertThat(view.intact()).isFalse();
         }
     }
 
     @Test
-    void shouldHaveNoPlaceForWhatOthersCannotRead() {
+    void shouldFindNoLocationForPrivateMemory() {
         ByteBuffer buffer = memory.allocate(BYTES);
         memory.allocate(BYTES);
 
@@ -85,9 +85,9 @@ class SharedMemoryTest {
         assertThat(memory.find(buffer, 1, BYTES)).isNull();
         assertThat(memory.shares(buffer.slice(9, 10))).isTrue();
         assertThat(memory.shares(AlignedBuffers.allocate(8))).isFalse();
-        assertThat(memory.hasRoom(BYTES)).isTrue();
-        assertThat(memory.hasRoom(Long.MAX_VALUE / 8)).isFalse();
-        memory.renew(AlignedBuffers.allocate(8));
+        assertThat(memory.hasSharedCapacity(BYTES)).isTrue();
+        assertThat(memory.hasSharedCapacity(Long.MAX_VALUE / 8)).isFalse();
+        memory.invalidate(AlignedBuffers.allocate(8));
     }
 
     @Test
@@ -97,7 +97,7 @@ class SharedMemoryTest {
         PlaceFrame old = memory.find(buffer, 0, BYTES);
         PlaceFrame oldOther = memory.find(other, 0, BYTES);
 
-        memory.renew(buffer);
+        memory.invalidate(buffer);
 
         ByteBuffer read = ByteBuffer.allocateDirect(BYTES);
         assertThat(reader.copy(old, read)).isFalse();
@@ -109,15 +109,15 @@ class SharedMemoryTest {
 
     /** The writer never waits. Every copy that the reader accepts must come from a single version. */
     @Test
-    void shouldNeverAcceptAMixtureOfTwoEditions() throws InterruptedException {
+    void shouldNeverAcceptATornRead() throws InterruptedException {
         ByteBuffer buffer = memory.allocate(BYTES);
         AtomicReference<PlaceFrame> sent = new AtomicReference<>(memory.find(buffer, 0, BYTES));
-        AtomicBoolean go = new AtomicBoolean(true);
+        AtomicBoolean running = new AtomicBoolean(true);
         Thread writer = new Thread(() -> {
-            for (long value = 1; go.get(); value++) {
-                memory.renew(buffer);
-                for (int at = 0; at < BYTES; at += Long.BYTES) {
-                    buffer.putLong(at, value);
+            for (long value = 1; running.get(); value++) {
+                memory.invalidate(buffer);
+                for (int offset = 0; offset < BYTES; offset += Long.BYTES) {
+                    buffer.putLong(offset, value);
                 }
                 sent.set(memory.find(buffer, 0, BYTES));
             }
@@ -127,14 +127,14 @@ class SharedMemoryTest {
         List<Long> mixed = new ArrayList<>();
         for (int i = 0; i < 3000; i++) {
             if (reader.copy(sent.get(), read)) {
-                for (int at = 0; at < BYTES; at += Long.BYTES) {
-                    if (read.getLong(at) != read.getLong(0)) {
-                        mixed.add(read.getLong(at));
+                for (int offset = 0; offset < BYTES; offset += Long.BYTES) {
+                    if (read.getLong(offset) != read.getLong(0)) {
+                        mixed.add(read.getLong(offset));
                     }
                 }
             }
         }
-        go.set(false);
+        running.set(false);
         writer.join();
 
         assertThat(mixed).isEmpty();
@@ -144,14 +144,14 @@ class SharedMemoryTest {
     @Test
     void shouldReadNothingFromAFileThatIsTooShortOrNotThere() throws IOException {
         ByteBuffer buffer = memory.allocate(BYTES);
-        PlaceFrame place = memory.find(buffer, 0, BYTES);
+        PlaceFrame location = memory.find(buffer, 0, BYTES);
         ByteBuffer read = ByteBuffer.allocateDirect(BYTES);
 
-        assertThat(reader.copy(place, read)).isTrue();
-        assertThat(reader.open(place, BYTES + 1)).isNull();
+        assertThat(reader.copy(location, read)).isTrue();
+        assertThat(reader.open(location, BYTES + 1)).isNull();
         memory.close();
-        reader.forget();
-        assertThat(reader.copy(place, read)).isFalse();
+        reader.unmapAll();
+        assertThat(reader.copy(location, read)).isFalse();
         assertThat(memory.find(buffer, 0, BYTES)).isNull();
         buffer.putLong(0, 1);
         assertThat(memoryFiles()).isEmpty();
@@ -159,15 +159,15 @@ class SharedMemoryTest {
 
     /** A dead peer's completed items stay valid. Their memory is freed when the reader unmaps it. */
     @Test
-    void shouldKeepAFileMappedUntilItIsForgottenAndNobodyReadsIt() throws IOException {
+    void shouldDeferUnmappingUntilTheLastViewCloses() throws IOException {
         ByteBuffer buffer = memory.allocate(BYTES);
         buffer.put(0, Station.bytes(BYTES, 3), 0, BYTES);
-        PlaceFrame place = memory.find(buffer, 0, BYTES);
-        RemoteItem.View view = reader.open(place, BYTES);
+        PlaceFrame location = memory.find(buffer, 0, BYTES);
+        RemoteItem.View view = reader.open(location, BYTES);
         memory.close();
 
-        assertThat(reader.copy(place, ByteBuffer.allocateDirect(BYTES))).isTrue();
-        reader.forget();
+        assertThat(reader.copy(location, ByteBuffer.allocateDirect(BYTES))).isTrue();
+        reader.unmapAll();
 
         assertThat(view.bytes()).isEqualTo(buffer);
         assertThat(view.intact()).isTrue();
@@ -175,7 +175,7 @@ class SharedMemoryTest {
         view.close();
         view.close();
         assertThat(mappings()).isEqualTo(1);
-        assertThat(reader.open(place, BYTES)).isNull();
+        assertThat(reader.open(location, BYTES)).isNull();
     }
 
     private long mappings() throws IOException {
@@ -198,7 +198,7 @@ class SharedMemoryTest {
     }
 
     @Test
-    void shouldGiveTheFileBackWithTheBuffer() throws Exception {
+    void shouldDeleteTheFileWhenTheBufferIsCollected() throws Exception {
         ByteBuffer kept = memory.allocate(BYTES);
         assertThat(memory.find(memory.allocate(BYTES), 0, BYTES)).isNotNull();
         assertThat(memoryFiles()).hasSize(2);
@@ -228,14 +228,14 @@ class SharedMemoryTest {
         long pid = ProcessHandle.current().pid();
         // The first pid cannot exist. The second is ours, but with a different start time.
         Path gone = Files.createFile(folder.resolve("memory-4194999-77-1"));
-        Path sameNumber = Files.createFile(folder.resolve("memory-" + pid + "-1-1"));
-        Path foreign = Files.createFile(folder.resolve("memory-of-something"));
+        Path reusedPid = Files.createFile(folder.resolve("memory-" + pid + "-1-1"));
+        Path unrelated = Files.createFile(folder.resolve("memory-of-something"));
 
         new SharedMemory(true, files).close();
 
         assertThat(gone).doesNotExist();
-        assertThat(sameNumber).doesNotExist();
-        assertThat(foreign).exists();
+        assertThat(reusedPid).doesNotExist();
+        assertThat(unrelated).exists();
         assertThat(memoryFiles()).hasSize(2);
     }
 

@@ -16,7 +16,7 @@ class SharedSpaceRuleTest {
     }
 
     @Test
-    void shouldShareNothingWhereItIsOff() {
+    void shouldNotShareIfDisabled() {
         assertThat(SharedSpaceRule.decide(false, 1, Long.MAX_VALUE).share()).isFalse();
     }
 }

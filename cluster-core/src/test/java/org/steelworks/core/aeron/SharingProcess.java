@@ -17,10 +17,10 @@ final class SharingProcess {
 
     public static void main(String[] arguments) throws Exception {
         SharedMemory memory = new SharedMemory(true, new SharedFiles(Path.of(arguments[0])));
-        say(memory, filled(memory));
+        printLocation(memory, filled(memory));
         ByteBuffer overwritten = filled(memory);
-        say(memory, overwritten);
-        memory.renew(overwritten);
+        printLocation(memory, overwritten);
+        memory.invalidate(overwritten);
         overwritten.put(0, new byte[BYTES / 2]);
         System.out.write("ready\n".getBytes(StandardCharsets.UTF_8));
         System.out.flush();
@@ -33,8 +33,8 @@ final class SharingProcess {
         return memory.allocate(BYTES).put(Station.bytes(BYTES, SEED)).flip();
     }
 
-    private static void say(SharedMemory memory, ByteBuffer item) {
-        byte[] place = memory.find(item, 0, BYTES).encode().array();
-        System.out.print(HexFormat.of().formatHex(place) + "\n");
+    private static void printLocation(SharedMemory memory, ByteBuffer item) {
+        byte[] location = memory.find(item, 0, BYTES).encode().array();
+        System.out.print(HexFormat.of().formatHex(location) + "\n");
     }
 }

@@ -49,8 +49,8 @@ final class Station implements ChunkSink, AutoCloseable {
     static AeronSettings settings(Path folder, String... keys) {
         String common = "ipc-term = 512 KiB, udp-term = 512 KiB, udp-mtu = 8192, driver-timeout = 3 s, folder = \""
                 + folder + "\"";
-        String own = String.join(", ", keys);
-        return AeronSettings.from(ConfigFactory.parseString("steel.aeron { " + common + ", " + own + " }")
+        String overrides = String.join(", ", keys);
+        return AeronSettings.from(ConfigFactory.parseString("steel.aeron { " + common + ", " + overrides + " }")
                 .withFallback(ConfigFactory.load()));
     }
 
@@ -66,18 +66,18 @@ final class Station implements ChunkSink, AutoCloseable {
     }
 
     /** Connects two peers in both directions, and waits until both streams are open. */
-    static void connect(Station one, Station other) {
-        one.plane.connect(other.name, other.plane.endpoint());
-        other.plane.connect(one.name, one.plane.endpoint());
+    static void connect(Station first, Station second) {
+        first.plane.connect(second.name, second.plane.endpoint());
+        second.plane.connect(first.name, first.plane.endpoint());
         await(
-                "connection of " + one.name + " and " + other.name,
-                () -> one.plane.connected(other.name) && other.plane.connected(one.name),
-                one,
-                other);
+                "connection of " + first.name + " and " + second.name,
+                () -> first.plane.connected(second.name) && second.plane.connected(first.name),
+                first,
+                second);
     }
 
     /** Lets the stations work in turn on this thread until the condition holds. */
-    static void await(String what, BooleanSupplier condition, Station... stations) {
+    static void await(String description, BooleanSupplier condition, Station... stations) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         IdleStrategy idle = stations[0].idle();
         while (!condition.getAsBoolean()) {
@@ -86,7 +86,7 @@ final class Station implements ChunkSink, AutoCloseable {
                 done += station.plane.doWork();
             }
             if (System.nanoTime() - deadlineNs > 0) {
-                throw new AssertionError("not within 30 s: " + what);
+                throw new AssertionError("not within 30 s: " + description);
             }
             idle.idle(done);
         }
@@ -142,7 +142,7 @@ final class Station implements ChunkSink, AutoCloseable {
     }
 
     /** Requests a resend of every item that is still expected. */
-    void askAgain(Station from) {
+    void requestMissing(Station from) {
         if (expected.isEmpty()) {
             return;
         }
@@ -152,14 +152,14 @@ final class Station implements ChunkSink, AutoCloseable {
     }
 
     /** Resends the requested items. */
-    void repair(Station asker) {
+    void resendRequested(Station requester) {
         for (FrameKey request : List.copyOf(requests)) {
             requests.remove(request);
             MissingFrame missing = MissingFrame.decode(received.remove(request)).orElseThrow();
             for (FrameKey key : missing.items()) {
                 ByteBuffer payload = sent.get(key);
                 if (payload != null) {
-                    plane.send(asker.name, key, payload, 0, payload.capacity(), SendListener.NONE);
+                    plane.send(requester.name, key, payload, 0, payload.capacity(), SendListener.NONE);
                 }
             }
         }

@@ -38,7 +38,7 @@ class WrongFrameTest implements Fuzzed {
     private static final long RUN = 3;
     private static final int BUCKET = 40;
     /** The largest {@code Prepared} message is 5 MB. */
-    private static final long MOST_MEMORY = 16L << 20;
+    private static final long MAX_MEMORY = 16L << 20;
 
     private final Sink sink = new Sink();
     private final DataPlaneCounters counters = new DataPlaneCounters();
@@ -71,10 +71,10 @@ class WrongFrameTest implements Fuzzed {
     }
 
     @Test
-    void shouldTakeOrDropWhateverAFrameSays(Random random) throws Exception {
+    void shouldAcceptOrDropAnyFrameWithoutFailing(Random random) throws Exception {
         SharedFiles files = new SharedFiles(dir.resolve("aeron"));
         try (SharedMemory memory = new SharedMemory(true, files)) {
-            inputs(files, memory).give(100_000, random);
+            inputs(files, memory).run(100_000, random);
         }
 
         assertThat(sink.complete).isGreaterThan(100);
@@ -91,13 +91,13 @@ class WrongFrameTest implements Fuzzed {
         FrameReceiver receiver = new FrameReceiver(List.of(), sink, counters, 8, new SharedReader(files), null);
         receiver.accept(RUN, 1);
         shared = memory.allocate(BUCKET);
-        return new WrongInputs(samples(memory.find(shared, 0, BUCKET)), null, MOST_MEMORY, input -> {
-            UnsafeBuffer frame = new UnsafeBuffer(sealed(input));
-            receiver.take(frame, 0, frame.capacity());
+        return new WrongInputs(samples(memory.find(shared, 0, BUCKET)), null, MAX_MEMORY, input -> {
+            UnsafeBuffer frame = new UnsafeBuffer(withValidChecksum(input));
+            receiver.handleFrame(frame, 0, frame.capacity());
         });
     }
 
-    private static List<byte[]> samples(PlaceFrame place) {
+    private static List<byte[]> samples(PlaceFrame location) {
         FrameKey gradient = FrameKey.gradient(RUN, 1, 7, 0, 2, new LeafTree.Node(1, 0));
         PreparedFrame prepared = new PreparedFrame(
                 new int[] {0, 2},
@@ -116,10 +116,10 @@ class WrongFrameTest implements Fuzzed {
         samples.add(frame(FrameKey.missing(RUN, 1, 7, 0, 1), new MissingFrame(List.of(gradient)).encode()));
         samples.add(frame(FrameKey.credit(RUN, 1, 7, 0, 1), new CreditFrame(new LeafRange(0, 4), 7, 9).encode()));
         samples.add(frame(gradient, ByteBuffer.allocate(BUCKET)));
-        UnsafeBuffer placed = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + PlaceFrame.LENGTH]);
-        placed.putBytes(FrameEncoder.HEADER_LENGTH, place.encode(), PlaceFrame.LENGTH);
-        new FrameEncoder().encodePlace(placed, 0, gradient, BUCKET);
-        samples.add(placed.byteArray());
+        UnsafeBuffer locationFrame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + PlaceFrame.LENGTH]);
+        locationFrame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), PlaceFrame.LENGTH);
+        new FrameEncoder().encodeLocation(locationFrame, 0, gradient, BUCKET);
+        samples.add(locationFrame.byteArray());
         return samples;
     }
 
@@ -132,7 +132,7 @@ class WrongFrameTest implements Fuzzed {
     }
 
     /** Corrects the chunk length (offset 56) and checksum (offset 8), so that most inputs get past those checks. */
-    private static byte[] sealed(byte[] input) {
+    private static byte[] withValidChecksum(byte[] input) {
         if (input.length < FrameEncoder.HEADER_LENGTH) {
             return input;
         }

@@ -17,7 +17,7 @@ import org.steelworks.core.testkit.SeedExtension;
 @ExtendWith(SeedExtension.class)
 class FrameAssemblyTest {
     @Test
-    void shouldKnowReceivedBytesAsASetOfBitsDoes(Random random) {
+    void shouldTrackReceivedBytesLikeABitSet(Random random) {
         for (int round = 0; round < 200; round++) {
             int size = 1 + random.nextInt(300);
             ReceivedRanges ranges = new ReceivedRanges();
@@ -35,7 +35,7 @@ class FrameAssemblyTest {
     }
 
     @Test
-    void shouldRefuseMoreHolesThanItKeepsTrackOfAndTakeWhatFillsThem() {
+    void shouldAcceptOnlyMergingRangesAtTheLimit() {
         ReceivedRanges ranges = new ReceivedRanges();
         for (int i = 0; i < ReceivedRanges.MAX_RANGES; i++) {
             assertThat(ranges.add(10L * i, 10L * i + 5)).isTrue();
@@ -47,7 +47,7 @@ class FrameAssemblyTest {
     }
 
     @Test
-    void shouldPutAnItemTogetherFromChunksOfTwoGridsInAnyOrder() {
+    void shouldAssembleOverlappingChunksInAnyOrder() {
         byte[] item = bytes(100);
         ByteBuffer memory = ByteBuffer.allocateDirect(120).position(10);
         PartialItem partial = new FrameAssembly(4).begin(key(1), item.length, memory);
@@ -74,7 +74,7 @@ class FrameAssemblyTest {
     }
 
     @Test
-    void shouldGiveUpTheItemLongestWithoutProgress() {
+    void shouldEvictTheLeastRecentlyUsedItem() {
         FrameAssembly assembly = new FrameAssembly(2);
         assembly.begin(key(1), 8, ByteBuffer.allocate(8));
         assembly.begin(key(2), 8, ByteBuffer.allocate(8));
@@ -95,7 +95,7 @@ class FrameAssemblyTest {
         assembly.begin(FrameKey.reduced(1, 4, 9, 0, 0), 8, ByteBuffer.allocate(8));
         assembly.begin(FrameKey.reduced(1, 5, 9, 0, 0), 8, ByteBuffer.allocate(8));
 
-        assertThat(assembly.forgetAll(key -> key.generation() < 5)).hasSize(1);
+        assertThat(assembly.removeAll(key -> key.generation() < 5)).hasSize(1);
         assertThat(assembly.find(FrameKey.reduced(1, 4, 9, 0, 0))).isNull();
         assertThat(assembly.find(FrameKey.reduced(1, 5, 9, 0, 0))).isNotNull();
     }

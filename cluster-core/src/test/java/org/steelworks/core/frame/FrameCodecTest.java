@@ -37,22 +37,22 @@ class FrameCodecTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldWriteTheBytesOfTheDiagram(boolean direct) {
-        int at = 24;
+    void shouldEncodeTheDocumentedLayout(boolean direct) {
+        int offset = 24;
         ByteBuffer bytes = direct ? ByteBuffer.allocateDirect(200) : ByteBuffer.allocate(200);
         UnsafeBuffer buffer = new UnsafeBuffer(bytes, 8, 180);
-        buffer.putBytes(at + FrameEncoder.HEADER_LENGTH, CHUNK);
+        buffer.putBytes(offset + FrameEncoder.HEADER_LENGTH, CHUNK);
 
-        new FrameEncoder().encode(buffer, at, KEY, TOTAL, OFFSET, CHUNK.length);
+        new FrameEncoder().encode(buffer, offset, KEY, TOTAL, OFFSET, CHUNK.length);
 
         byte[] written = new byte[FrameEncoder.HEADER_LENGTH + CHUNK.length];
-        buffer.getBytes(at, written);
+        buffer.getBytes(offset, written);
         assertThat(HexFormat.of().formatHex(written)).isEqualTo(GOLDEN);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldReadTheBytesOfTheDiagram(boolean direct) {
+    void shouldDecodeTheDocumentedLayout(boolean direct) {
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
         ByteBuffer bytes = direct ? ByteBuffer.allocateDirect(200) : ByteBuffer.allocate(200);
         UnsafeBuffer buffer = new UnsafeBuffer(bytes, 16, 150);
@@ -90,45 +90,45 @@ class FrameCodecTest {
 
     @Test
     void shouldRefuseContradictingLengthsAndKindsThoughTheChecksumHolds() {
-        assertThat(sealed(12, (byte) 0)).isEqualTo(FrameRefusal.KIND);
-        assertThat(sealed(12, (byte) 9)).isEqualTo(FrameRefusal.KIND);
-        assertThat(sealed(12, (byte) 255)).isEqualTo(FrameRefusal.KIND);
-        assertThat(lengths(TOTAL, 988, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(lengths(TOTAL, -1, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(lengths(TOTAL, 0, 12)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(lengths(TOTAL, 0, -13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(lengths(-1, 0, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(lengths(Long.MIN_VALUE, 0, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(lengths(Long.MAX_VALUE, Long.MAX_VALUE - 13, 13)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(lengths(TOTAL, 987, 13)).isEqualTo(FrameRefusal.NONE);
+        assertThat(decodeForged(12, (byte) 0)).isEqualTo(FrameRefusal.KIND);
+        assertThat(decodeForged(12, (byte) 9)).isEqualTo(FrameRefusal.KIND);
+        assertThat(decodeForged(12, (byte) 255)).isEqualTo(FrameRefusal.KIND);
+        assertThat(decodeWithLengths(TOTAL, 988, 13)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL, -1, 13)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL, 0, 12)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL, 0, -13)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithLengths(-1, 0, 13)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithLengths(Long.MIN_VALUE, 0, 13)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithLengths(Long.MAX_VALUE, Long.MAX_VALUE - 13, 13)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL, 987, 13)).isEqualTo(FrameRefusal.NONE);
     }
 
     /** A receiver allocates a control message's full length at its first chunk, so that length must be bounded. */
     @Test
-    void shouldRefuseAReportLongerThanAnyCanBe() {
+    void shouldRejectOversizedControlMessages() {
         FrameKey report = FrameKey.prepared(1, 2, 3, 0);
         FrameKey request = FrameKey.missing(1, 2, 3, 0, 1);
         int entries = 65_534;
 
-        assertThat(announced(report, entries * (28 + 17 + 16 + 8 + 8))).isEqualTo(FrameRefusal.NONE);
-        assertThat(announced(report, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(announced(request, entries * 45)).isEqualTo(FrameRefusal.NONE);
-        assertThat(announced(request, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(announced(KEY, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.NONE);
+        assertThat(decodeWithTotalLength(report, entries * (28 + 17 + 16 + 8 + 8))).isEqualTo(FrameRefusal.NONE);
+        assertThat(decodeWithTotalLength(report, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithTotalLength(request, entries * 45)).isEqualTo(FrameRefusal.NONE);
+        assertThat(decodeWithTotalLength(request, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeWithTotalLength(KEY, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.NONE);
     }
 
-    private FrameRefusal announced(FrameKey key, int total) {
+    private FrameRefusal decodeWithTotalLength(FrameKey key, int total) {
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + 1]);
         new FrameEncoder().encode(buffer, 0, key, total, 0, 1);
         return decoder.decode(buffer, 0, buffer.capacity());
     }
 
     @Test
-    void shouldTellAPlaceFromBytes() {
-        ByteBuffer place = new PlaceFrame(4242, 987654321, 7, 4160, 3).encode();
+    void shouldDistinguishLocationsFromData() {
+        ByteBuffer location = new PlaceFrame(4242, 987654321, 7, 4160, 3).encode();
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + PlaceFrame.LENGTH]);
-        buffer.putBytes(FrameEncoder.HEADER_LENGTH, place, 0, PlaceFrame.LENGTH);
-        new FrameEncoder().encodePlace(buffer, 0, KEY, TOTAL);
+        buffer.putBytes(FrameEncoder.HEADER_LENGTH, location, 0, PlaceFrame.LENGTH);
+        new FrameEncoder().encodeLocation(buffer, 0, KEY, TOTAL);
 
         assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRefusal.NONE);
         assertThat(decoder.isPlace()).isTrue();
@@ -138,13 +138,13 @@ class FrameCodecTest {
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
         assertThat(decode(golden)).isEqualTo(FrameRefusal.NONE);
         assertThat(decoder.isPlace()).isFalse();
-        assertThat(sealed(13, (byte) 1)).as("a place of 13 bytes").isEqualTo(FrameRefusal.BOUNDS);
-        assertThat(sealed(13, (byte) 2)).isEqualTo(FrameRefusal.KIND);
-        assertThat(sealed(13, (byte) 255)).isEqualTo(FrameRefusal.KIND);
+        assertThat(decodeForged(13, (byte) 1)).as("a place of 13 bytes").isEqualTo(FrameRefusal.BOUNDS);
+        assertThat(decodeForged(13, (byte) 2)).isEqualTo(FrameRefusal.KIND);
+        assertThat(decodeForged(13, (byte) 255)).isEqualTo(FrameRefusal.KIND);
     }
 
     @Test
-    void shouldAllowAnEmptyItemAndNoEmptyChunkOfAnother() {
+    void shouldAllowAnEmptyChunkOnlyForAnEmptyItem() {
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH]);
         new FrameEncoder().encode(buffer, 0, KEY, 0, 0, 0);
         assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRefusal.NONE);
@@ -179,9 +179,9 @@ class FrameCodecTest {
         return decoder.decode(new UnsafeBuffer(bytes), 0, bytes.length);
     }
 
-    private static byte[] changed(int at, int value) {
+    private static byte[] changed(int offset, int value) {
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
-        golden[at] = (byte) value;
+        golden[offset] = (byte) value;
         return golden;
     }
 
@@ -189,21 +189,21 @@ class FrameCodecTest {
      * Changes a byte and corrects the checksum, as an attacker could, so that only field validation can reject the
      * frame.
      */
-    private FrameRefusal sealed(int at, byte value) {
-        byte[] frame = changed(at, value);
-        return decode(seal(frame));
+    private FrameRefusal decodeForged(int offset, byte value) {
+        byte[] frame = changed(offset, value);
+        return decode(withValidChecksum(frame));
     }
 
-    private FrameRefusal lengths(long total, long offset, int chunk) {
+    private FrameRefusal decodeWithLengths(long total, long offset, int chunk) {
         byte[] frame = HexFormat.of().parseHex(GOLDEN);
         UnsafeBuffer buffer = new UnsafeBuffer(frame);
         buffer.putLong(40, total, ByteOrder.LITTLE_ENDIAN);
         buffer.putLong(48, offset, ByteOrder.LITTLE_ENDIAN);
         buffer.putInt(56, chunk, ByteOrder.LITTLE_ENDIAN);
-        return decode(seal(frame));
+        return decode(withValidChecksum(frame));
     }
 
-    private static byte[] seal(byte[] frame) {
+    private static byte[] withValidChecksum(byte[] frame) {
         CRC32C crc = new CRC32C();
         crc.update(frame, 0, 8);
         crc.update(frame, 12, frame.length - 12);

@@ -67,16 +67,16 @@ class PayloadCodecTest {
     }
 
     @Test
-    void shouldReadTheBytesOfTheSchemaWhereverTheyLie() {
-        assertThat(PlaceFrame.decode(somewhere(PLACE_BYTES))).contains(PLACE);
-        assertThat(CreditFrame.decode(somewhere(CREDIT_BYTES))).contains(CREDIT);
-        assertThat(PreparedFrame.decode(somewhere(PREPARED_BYTES))).contains(PREPARED);
-        assertThat(MissingFrame.decode(somewhere(MISSING_BYTES))).contains(MISSING);
+    void shouldDecodeAtANonZeroOffset() {
+        assertThat(PlaceFrame.decode(atNonZeroOffset(PLACE_BYTES))).contains(PLACE);
+        assertThat(CreditFrame.decode(atNonZeroOffset(CREDIT_BYTES))).contains(CREDIT);
+        assertThat(PreparedFrame.decode(atNonZeroOffset(PREPARED_BYTES))).contains(PREPARED);
+        assertThat(MissingFrame.decode(atNonZeroOffset(MISSING_BYTES))).contains(MISSING);
     }
 
     @Test
     void shouldCarryAWorkerWithoutLeavesAndBuckets() {
-        PreparedFrame nothing = new PreparedFrame(
+        PreparedFrame empty = new PreparedFrame(
                 new int[0],
                 new double[0],
                 new long[0],
@@ -89,31 +89,31 @@ class PayloadCodecTest {
                 new double[0],
                 new double[0]);
 
-        assertThat(PreparedFrame.decode(nothing.encode())).contains(nothing);
+        assertThat(PreparedFrame.decode(empty.encode())).contains(empty);
         assertThat(MissingFrame.decode(new MissingFrame(List.of()).encode())).contains(new MissingFrame(List.of()));
     }
 
     @Test
-    void shouldNotReadAnotherPayloadAPartOrMore() {
-        assertThat(CreditFrame.decode(somewhere(PREPARED_BYTES))).isEmpty();
-        assertThat(PreparedFrame.decode(somewhere(MISSING_BYTES))).isEmpty();
-        assertThat(MissingFrame.decode(somewhere(CREDIT_BYTES))).isEmpty();
-        partsAreRefused(CREDIT_BYTES, CreditFrame::decode);
-        partsAreRefused(PREPARED_BYTES, PreparedFrame::decode);
-        partsAreRefused(MISSING_BYTES, MissingFrame::decode);
+    void shouldRejectAWrongTypeOrLength() {
+        assertThat(CreditFrame.decode(atNonZeroOffset(PREPARED_BYTES))).isEmpty();
+        assertThat(PreparedFrame.decode(atNonZeroOffset(MISSING_BYTES))).isEmpty();
+        assertThat(MissingFrame.decode(atNonZeroOffset(CREDIT_BYTES))).isEmpty();
+        assertWrongLengthsRejected(CREDIT_BYTES, CreditFrame::decode);
+        assertWrongLengthsRejected(PREPARED_BYTES, PreparedFrame::decode);
+        assertWrongLengthsRejected(MISSING_BYTES, MissingFrame::decode);
     }
 
     @Test
-    void shouldNotReadAGroupThatClaimsMoreThanThereIs() {
-        byte[] lying = HexFormat.of().parseHex(MISSING_BYTES);
-        lying[10] = (byte) 0xfe;
-        lying[11] = (byte) 0xff;
+    void shouldRejectAGroupCountBeyondThePayload() {
+        byte[] forged = HexFormat.of().parseHex(MISSING_BYTES);
+        forged[10] = (byte) 0xfe;
+        forged[11] = (byte) 0xff;
 
-        assertThat(MissingFrame.decode(ByteBuffer.wrap(lying))).isEmpty();
+        assertThat(MissingFrame.decode(ByteBuffer.wrap(forged))).isEmpty();
     }
 
     @Test
-    void shouldNotReadARangeThatIsNone() {
+    void shouldRejectAReversedRange() {
         byte[] backwards = HexFormat.of().parseHex(CREDIT_BYTES);
         backwards[8] = 0x7f;
 
@@ -122,9 +122,9 @@ class PayloadCodecTest {
 
     @Test
     void shouldReadAnyBytesWithoutFailing(Random random) {
-        String[] sound = {CREDIT_BYTES, PREPARED_BYTES, MISSING_BYTES};
+        String[] validPayloads = {CREDIT_BYTES, PREPARED_BYTES, MISSING_BYTES};
         for (int i = 0; i < 30_000; i++) {
-            byte[] bytes = HexFormat.of().parseHex(sound[i % sound.length]);
+            byte[] bytes = HexFormat.of().parseHex(validPayloads[i % validPayloads.length]);
             for (int j = random.nextInt(4); j >= 0; j--) {
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             }
@@ -138,17 +138,17 @@ class PayloadCodecTest {
     @Test
     void shouldNotWriteMoreThanAGroupHolds() {
         FrameKey key = FrameKey.reduced(1, 1, 1, 1, 1);
-        List<FrameKey> most = Collections.nCopies(MissingFrame.MAX_ITEMS, key);
+        List<FrameKey> maxItems = Collections.nCopies(MissingFrame.MAX_ITEMS, key);
 
-        assertThat(MissingFrame.decode(new MissingFrame(most).encode())
+        assertThat(MissingFrame.decode(new MissingFrame(maxItems).encode())
                         .orElseThrow()
                         .items())
-                .isEqualTo(most);
+                .isEqualTo(maxItems);
         assertThatThrownBy(() -> new MissingFrame(Collections.nCopies(MissingFrame.MAX_ITEMS + 1, key)))
                 .hasMessageContaining("at most 65534");
     }
 
-    private static void partsAreRefused(String golden, Function<ByteBuffer, Optional<?>> decode) {
+    private static void assertWrongLengthsRejected(String golden, Function<ByteBuffer, Optional<?>> decode) {
         byte[] bytes = HexFormat.of().parseHex(golden);
         for (int length = 0; length < bytes.length; length++) {
             assertThat(decode.apply(ByteBuffer.wrap(bytes, 0, length))).isEmpty();
@@ -157,7 +157,7 @@ class PayloadCodecTest {
                 .isEmpty();
     }
 
-    private static ByteBuffer somewhere(String hex) {
+    private static ByteBuffer atNonZeroOffset(String hex) {
         byte[] bytes = HexFormat.of().parseHex(hex);
         return ByteBuffer.allocateDirect(bytes.length + 20)
                 .position(7)

@@ -8,7 +8,7 @@ import org.steelworks.core.generation.BlameRule.Complaint;
 
 class BlameRuleTest {
     @Test
-    void shouldLeaveOutWhoseFramesNobodyHas() {
+    void shouldExcludeAMemberThatReachesNoPeer() {
         BlameRule rule = BlameRule.decide(3, List.of(new Complaint(0, List.of(2)), new Complaint(1, List.of(2))), 1);
 
         assertThat(rule.excluded()).contains(2);
@@ -16,7 +16,7 @@ class BlameRuleTest {
     }
 
     @Test
-    void shouldTryABrokenPairAgainBeforeItLeavesOutOneEnd() {
+    void shouldRetryABrokenLinkBeforeExcludingOneEnd() {
         List<Complaint> complaints = List.of(new Complaint(0, List.of(1)));
 
         assertThat(BlameRule.decide(2, complaints, 1).excluded()).isEmpty();
@@ -25,7 +25,7 @@ class BlameRuleTest {
     }
 
     @Test
-    void shouldBlameNobodyWhereNobodyIsMissed() {
+    void shouldExcludeNobodyIfNoPeerIsReportedMissing() {
         assertThat(BlameRule.decide(4, List.of(new Complaint(1, List.of())), 9).excluded())
                 .isEmpty();
         assertThat(BlameRule.decide(4, List.of(new Complaint(1, List.of(1))), 9).excluded())

@@ -48,18 +48,18 @@ class ExchangePlanTest {
     }
 
     @Test
-    void aMemberThatHoldsABucketStandsForItsMachine() {
+    void aHolderIsTheRelayOfItsMachine() {
         assertThat(plan.receiver(2, 1, new Node(1, 2))).isEqualTo(3);
-        assertThat(plan.weightsTo(0, 1)).containsExactly(1);
-        assertThat(plan.weightsTo(3, 1)).containsExactly(2);
+        assertThat(plan.weightsReceivers(0, 1)).containsExactly(1);
+        assertThat(plan.weightsReceivers(3, 1)).containsExactly(2);
     }
 
     @Test
     void weightsComeToAMachineOnce() {
-        assertThat(plan.weightsTo(0, 0)).containsExactly(1, 2);
-        assertThat(plan.weightsTo(2, 0)).containsExactly(3);
-        assertThat(plan.comesFrom(2, 0)).isZero();
-        assertThat(plan.comesFrom(3, 0)).isEqualTo(2);
+        assertThat(plan.weightsReceivers(0, 0)).containsExactly(1, 2);
+        assertThat(plan.weightsReceivers(2, 0)).containsExactly(3);
+        assertThat(plan.sender(2, 0)).isZero();
+        assertThat(plan.sender(3, 0)).isEqualTo(2);
     }
 
     /** All four members hold the bucket, but only one copy crosses between the machines. */
@@ -72,16 +72,16 @@ class ExchangePlanTest {
                         List.of(new int[] {1, 3, 0, 2})),
                 new LeafTree(4));
 
-        assertThat(all.reducedTo(1, 0)).containsExactly(0, 3);
-        assertThat(all.reducedTo(3, 0)).containsExactly(2);
-        assertThat(all.reducedTo(0, 0)).isEmpty();
-        assertThat(all.reducedTo(2, 0)).isEmpty();
-        assertThat(all.weightsTo(1, 0)).isEmpty();
+        assertThat(all.reducedReceivers(1, 0)).containsExactly(0, 3);
+        assertThat(all.reducedReceivers(3, 0)).containsExactly(2);
+        assertThat(all.reducedReceivers(0, 0)).isEmpty();
+        assertThat(all.reducedReceivers(2, 0)).isEmpty();
+        assertThat(all.weightsReceivers(1, 0)).isEmpty();
     }
 
     /** Uses random leaf ranges and holders, including machines whose members are not adjacent. */
     @Test
-    void everyLeafIsGatheredOnceAndEveryMemberHearsOnce() {
+    void everyLeafIsGatheredOnceAndEveryMemberReceivesOnce() {
         SplittableRandom random = new SplittableRandom(20);
         for (int round = 0; round < 500; round++) {
             int members = 1 + random.nextInt(9);
@@ -113,19 +113,19 @@ class ExchangePlanTest {
             }
             assertThat(covered.cardinality()).isEqualTo(leaves);
 
-            Map<Integer, Integer> heard = new HashMap<>();
+            Map<Integer, Integer> receiveCounts = new HashMap<>();
             for (int member = 0; member < members; member++) {
-                List<Integer> receivers = new ArrayList<>(exchange.weightsTo(member, 0));
+                List<Integer> receivers = new ArrayList<>(exchange.weightsReceivers(member, 0));
                 assertThat(receivers).noneMatch(receiver -> generation.holds(receiver, 0));
-                assertThat(exchange.reducedTo(member, 0)).allMatch(receiver -> generation.holds(receiver, 0));
-                receivers.addAll(exchange.reducedTo(member, 0));
+                assertThat(exchange.reducedReceivers(member, 0)).allMatch(receiver -> generation.holds(receiver, 0));
+                receivers.addAll(exchange.reducedReceivers(member, 0));
                 for (int receiver : receivers) {
-                    heard.merge(receiver, 1, Integer::sum);
-                    assertThat(exchange.comesFrom(receiver, 0)).isEqualTo(member);
+                    receiveCounts.merge(receiver, 1, Integer::sum);
+                    assertThat(exchange.sender(receiver, 0)).isEqualTo(member);
                 }
             }
             for (int member = 0; member < members; member++) {
-                assertThat(heard.getOrDefault(member, 0))
+                assertThat(receiveCounts.getOrDefault(member, 0))
                         .as("member %s of %s", member, generation)
                         .isEqualTo(member == holders[0] ? 0 : 1);
             }

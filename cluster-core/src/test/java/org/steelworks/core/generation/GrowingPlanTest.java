@@ -15,9 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Sequences of holder plans, in which all transfers of one plan complete before the next. */
 class GrowingPlanTest {
     private int[] elements;
-    private List<BitSet> has = new ArrayList<>();
+    private List<BitSet> heldBuckets = new ArrayList<>();
     private List<BitSet> placement = new ArrayList<>();
-    private long[] summed;
+    private long[] reducedElements;
 
     @ParameterizedTest
     @CsvSource({"2, 2, 2, 20", "1, 4, 2, 20", "8, 8, 1, 1200", "8, 8, 2, 1200", "8, 8, 3, 1200", "1, 20, 2, 300"})
@@ -29,17 +29,17 @@ class GrowingPlanTest {
         double model = Arrays.stream(elements).asLongStream().sum();
         for (int count = 1; count <= machines; count++) {
             int members = count * perMachine;
-            double even = model * Math.min(replicas, members) / members;
-            Machines now = Machines.even(count, members);
+            double evenShare = model * Math.min(replicas, members) / members;
+            Machines topology = Machines.even(count, members);
 
-            assertThat(plan(now, replicas)).as("copied for machine %d", count).isLessThan((long)
-                    (1.1 * even * perMachine));
-            assertThat(plan(now, replicas))
+            assertThat(plan(topology, replicas)).as("copied for machine %d", count).isLessThan((long)
+                    (1.1 * evenShare * perMachine));
+            assertThat(plan(topology, replicas))
                     .as("copied by the second generation")
                     .isZero();
 
-            assertThat(has).allMatch(held -> size(held) <= 1.5 * even);
-            assertThat(Arrays.stream(summed)).allMatch(sum -> sum <= 1.5 * model / members);
+            assertThat(heldBuckets).allMatch(held -> size(held) <= 1.5 * evenShare);
+            assertThat(Arrays.stream(reducedElements)).allMatch(sum -> sum <= 1.5 * model / members);
         }
     }
 
@@ -50,12 +50,12 @@ class GrowingPlanTest {
             SplittableRandom random = new SplittableRandom(seed);
             elements = random.ints(1 + random.nextInt(30), 1, 100).toArray();
             int[] machineOf = new int[1 + random.nextInt(10)];
-            has = new ArrayList<>();
+            heldBuckets = new ArrayList<>();
             placement = new ArrayList<>();
             for (int member = 0; member < machineOf.length; member++) {
                 machineOf[member] = member == 0 ? 0 : machineOf[member - 1] + random.nextInt(3) / 2;
-                has.add(new BitSet());
-                random.ints(random.nextInt(elements.length), 0, elements.length).forEach(has.get(member)::set);
+                heldBuckets.add(new BitSet());
+                random.ints(random.nextInt(elements.length), 0, elements.length).forEach(heldBuckets.get(member)::set);
             }
             Machines machines = Machines.of(machineOf);
             int replicas = 1 + random.nextInt(machineOf.length);
@@ -73,13 +73,13 @@ class GrowingPlanTest {
     /** Checks that the plan keeps enough complete copies. Returns the elements that it transfers. */
     private long plan(Machines machines, int replicas) {
         List<BitSet> next = new ArrayList<>();
-        for (List<BitSet> sets : List.of(has, placement, next)) {
-            while (sets.size() < machines.allMembers()) {
+        for (List<BitSet> sets : List.of(heldBuckets, placement, next)) {
+            while (sets.size() < machines.memberCount()) {
                 sets.add(new BitSet());
             }
         }
-        HolderPlan plan = HolderPlan.of(elements, machines, replicas, has, placement);
-        summed = new long[next.size()];
+        HolderPlan plan = HolderPlan.of(elements, machines, replicas, heldBuckets, placement);
+        reducedElements = new long[next.size()];
         long copied = 0;
         for (int bucket = 0; bucket < elements.length; bucket++) {
             int[] holders = plan.holders().get(bucket);
@@ -92,19 +92,19 @@ class GrowingPlanTest {
                     .as("the primary has the bucket")
                     .isTrue();
             copied += (long) elements[bucket] * (holders.length - kept.size());
-            summed[holders[0]] += elements[bucket];
+            reducedElements[holders[0]] += elements[bucket];
             for (int holder : holders) {
                 next.get(holder).set(bucket);
             }
         }
-        has = next;
+        heldBuckets = next;
         placement = new ArrayList<>(plan.placement());
         return copied;
     }
 
     private List<Integer> copies(int bucket) {
-        return IntStream.range(0, has.size())
-                .filter(member -> has.get(member).get(bucket))
+        return IntStream.range(0, heldBuckets.size())
+                .filter(member -> heldBuckets.get(member).get(bucket))
                 .boxed()
                 .toList();
     }

@@ -18,7 +18,7 @@ class HolderPlanTest {
     }
 
     /**
-     * {@code has} lists each member's buckets, with members separated by a bar. {@code holders} lists each bucket's
+     * {@code heldBuckets} lists each member's buckets, with members separated by a bar. {@code holders} lists each bucket's
      * expected holders, primary first.
      */
     @ParameterizedTest
@@ -40,10 +40,10 @@ class HolderPlanTest {
         // the second copy goes to the least loaded member, 2, which cannot be primary until it has received the bucket
         "20 10, 2, '0 1|0|', 1+0 0+2"
     })
-    void shouldKeepWhatIsThereAndShareTheRest(String elements, int replicas, String has, String holders) {
-        int members = has.split("\\|", -1).length;
+    void shouldKeepExistingCopiesAndBalanceTheRest(String elements, int replicas, String heldBuckets, String holders) {
+        int members = heldBuckets.split("\\|", -1).length;
 
-        assertThat(plan(elements, Machines.even(1, members), replicas, has)).isEqualTo(holders);
+        assertThat(plan(elements, Machines.even(1, members), replicas, heldBuckets)).isEqualTo(holders);
     }
 
     /** Members 0 and 1 share a machine, as do 2 and 3. */
@@ -59,13 +59,13 @@ class HolderPlanTest {
         // no third machine
         "10, 3, '|0||0', 1+3+0"
     })
-    void shouldSpreadTheHoldersOfABucketOverMachines(String elements, int replicas, String has, String holders) {
-        assertThat(plan(elements, Machines.even(2, 4), replicas, has)).isEqualTo(holders);
+    void shouldSpreadTheHoldersOfABucketOverMachines(String elements, int replicas, String heldBuckets, String holders) {
+        assertThat(plan(elements, Machines.even(2, 4), replicas, heldBuckets)).isEqualTo(holders);
     }
 
-    private static String plan(String elements, Machines machines, int replicas, String has) {
+    private static String plan(String elements, Machines machines, int replicas, String heldBuckets) {
         List<BitSet> sets = new ArrayList<>();
-        for (String member : has.split("\\|", -1)) {
+        for (String member : heldBuckets.split("\\|", -1)) {
             BitSet buckets = new BitSet();
             Arrays.stream(numbers(member)).forEach(buckets::set);
             sets.add(buckets);

@@ -28,7 +28,7 @@ class RankPlanTest {
         "7, 2, 4 3, 2",
         "6, 3, 2 2 2, 3"
     })
-    void shouldWeighTheLongestRangeAgainstWhatIsSent(int leaves, int members, String sizes, int roots) {
+    void shouldTradeRangeSizeAgainstCommunication(int leaves, int members, String sizes, int roots) {
         RankPlan plan = RankPlan.of(leaves, members);
 
         assertThat(sizes(plan)).isEqualTo(sizes);
@@ -69,15 +69,15 @@ class RankPlanTest {
         LeafTree tree = new LeafTree(64);
 
         int longest = plan.ranges().stream().mapToInt(LeafRange::size).max().orElseThrow();
-        int between = 0;
+        int crossMachineRoots = 0;
         for (int machine = 0; machine < 3; machine++) {
             LeafRange first = plan.ranges().get(2 * machine);
             LeafRange second = plan.ranges().get(2 * machine + 1);
             assertThat(first.to()).isEqualTo(second.from());
-            between += tree.roots(new LeafRange(first.from(), second.to())).size();
+            crossMachineRoots += tree.roots(new LeafRange(first.from(), second.to())).size();
         }
 
-        assertThat(longest + between / 2.0).isEqualTo(12 + 5 / 2.0);
+        assertThat(longest + crossMachineRoots / 2.0).isEqualTo(12 + 5 / 2.0);
         assertThat(plan.reason().english()).contains("3 machines exchange 5 subtree roots");
     }
 
@@ -90,7 +90,7 @@ class RankPlanTest {
     }
 
     @Test
-    void shouldHandRangesOnInARing() {
+    void shouldRotateRanges() {
         RankPlan plan = RankPlan.of(64, 3);
 
         assertThat(plan.rotated(1).ranges())
@@ -110,7 +110,7 @@ class RankPlanTest {
     /** Planning must be fast, because the generation waits for it. */
     @Test
     @Timeout(5)
-    void shouldCutManyLeavesAtOnce() {
+    void shouldPartitionManyLeavesQuickly() {
         assertThat(sizes(RankPlan.of(1024, 8))).isEqualTo("128 128 128 128 128 128 128 128");
         assertThat(RankPlan.of(8192, Machines.even(512, 4096)).ranges()).hasSize(4096);
         assertThat(RankPlan.of(2048, Machines.even(7, 100)).ranges()).hasSize(100);

@@ -56,7 +56,7 @@ class RecoveryPlanTest {
     }
 
     @Test
-    void shouldGoBackToTheStepOfWhichEveryBucketIsThere() {
+    void shouldFallBackToTheNewestStepWithAllBuckets() {
         RecoveryPlan plan =
                 RecoveryPlan.of(List.of(report(4, 4, 2, 0), report(3, 3, 3, 0), report(3, 3, 3, 1)), null, 0, BUCKETS);
 
@@ -65,7 +65,7 @@ class RecoveryPlanTest {
     }
 
     @Test
-    void shouldNameTheBucketThatNobodyHasAnyMore() {
+    void shouldNameTheLostBucket() {
         RecoveryPlan plan = RecoveryPlan.of(List.of(report(7, 7, 3, 0), report(-1, -1, 0)), null, 0, BUCKETS);
 
         assertThat(plan.step()).isNegative();
@@ -75,7 +75,7 @@ class RecoveryPlanTest {
     }
 
     @Test
-    void shouldUseTheJournalledDecisionWhereItsDecidersAreGone() {
+    void shouldUseTheJournalledDecisionIfNoMemberHasIt() {
         RecoveryPlan plan = RecoveryPlan.of(
                 List.of(new StopReport(7, 7, 3, 7, 3, held(0, 1), held(0, 1), 3, null, List.of())),
                 decision(7),

@@ -16,7 +16,7 @@ class ChangeRuleTest {
     private static final JobId JOB = new JobId(ID);
 
     /** Returns a table with one job in the given state. */
-    private static JobTable in(JobState state) {
+    private static JobTable tableWith(JobState state) {
         JobTable table = new JobTable();
         table.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
         if (state != JobState.QUEUED) {
@@ -78,14 +78,14 @@ class ChangeRuleTest {
     @ParameterizedTest(name = "{0} {2}: {3}")
     @MethodSource("changes")
     void shouldChangeAJobInTheStatesThatAllowIt(
-            String what, Function<JobTable, ChangeRule.Outcome> change, JobState state, String expected) {
-        assertThat(name(change.apply(in(state)))).as(what).isEqualTo(expected);
+            String description, Function<JobTable, ChangeRule.Outcome> change, JobState state, String expected) {
+        assertThat(name(change.apply(tableWith(state)))).as(description).isEqualTo(expected);
         assertThat(name(change.apply(new JobTable()))).isEqualTo("NOT_FOUND");
     }
 
     @Test
-    void shouldNotResumeInAFolderWhereAnotherJobWorks() {
-        JobTable table = in(JobState.STOPPED);
+    void shouldNotResumeInAFolderThatAnotherJobUses() {
+        JobTable table = tableWith(JobState.STOPPED);
         table.apply(new JobEvent.Submitted(
                 1, 9, "pretrain-0002", null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
 
@@ -95,13 +95,13 @@ class ChangeRuleTest {
 
     @Test
     void shouldScaleTrainingsToAtLeastOneWorker() {
-        assertThat(name(ChangeRule.scale(in(JobState.RUNNING), new JobScheduler.Scale(JOB, 3, null), 8)))
+        assertThat(name(ChangeRule.scale(tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 3, null), 8)))
                 .isEqualTo("Scaled and Scale[workers=3]");
-        assertThat(name(ChangeRule.scale(in(JobState.RUNNING), new JobScheduler.Scale(JOB, 0, null), 8)))
+        assertThat(name(ChangeRule.scale(tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 0, null), 8)))
                 .isEqualTo("INVALID_ARGUMENT");
-        JobTable cleaning = new JobTable();
-        cleaning.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null));
-        assertThat(name(ChangeRule.scale(cleaning, new JobScheduler.Scale(JOB, 3, null), 8)))
+        JobTable prepareTable = new JobTable();
+        prepareTable.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null));
+        assertThat(name(ChangeRule.scale(prepareTable, new JobScheduler.Scale(JOB, 3, null), 8)))
                 .isEqualTo("INVALID_ARGUMENT");
     }
 }

@@ -28,7 +28,7 @@ class FullDiskActorTest {
     }
 
     @Test
-    void shouldTakeJobsAgainOnceThereIsSpaceAndKeepThoseItHad() throws Exception {
+    void shouldKeepExistingJobsAndAcceptNewOnesOnceThereIsSpace() throws Exception {
         Config root = ConfigFactory.parseMap(Map.of(
                         "steel.jobs.database.url",
                         "jdbc:h2:" + ShortDisk.SCHEME + ":" + folder.resolve("journal")
@@ -49,9 +49,9 @@ class FullDiskActorTest {
             assertThat(((JobAnswer.Accepted) jobs.submit("two")).created()).isTrue();
             assertThat(jobs.launched().job()).isNotEqualTo(run.job());
         }
-        try (TrialScheduler again = new TrialScheduler(root, folder)) {
-            assertThat(((JobAnswer.Accepted) again.submit("one")).created()).isFalse();
-            assertThat(((JobAnswer.Accepted) again.submit("two")).created()).isFalse();
+        try (TrialScheduler restarted = new TrialScheduler(root, folder)) {
+            assertThat(((JobAnswer.Accepted) restarted.submit("one")).created()).isFalse();
+            assertThat(((JobAnswer.Accepted) restarted.submit("two")).created()).isFalse();
         }
     }
 }

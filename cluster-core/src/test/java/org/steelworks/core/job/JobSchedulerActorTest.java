@@ -58,16 +58,16 @@ class JobSchedulerActorTest {
     private TestProbe<RunCommand> commands;
     private TestProbe<JobAnswer> answers;
     private TestProbe<JobView> views;
-    private boolean holds;
+    private boolean holdInterruptedJobs;
     private volatile Supplier<ModelSpec> model = () -> MODEL;
 
     @BeforeEach
     void start() throws IOException {
         Files.writeString(folder.resolve("tiny.json"), "{}");
-        begin();
+        startScheduler();
     }
 
-    private void begin() {
+    private void startScheduler() {
         Config root = ConfigFactory.parseMap(Map.of("steel.jobs.restart-backoff", "10ms"))
                 .withFallback(ConfigFactory.load());
         JobSettings settings = JobSettings.from(root, folder);
@@ -93,7 +93,7 @@ class JobSchedulerActorTest {
                     });
                 }),
                 clock,
-                () -> holds,
+                () -> holdInterruptedJobs,
                 UnaryOperator.identity()));
     }
 
@@ -126,7 +126,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldKnowTheKeyOfAJobWhoseFilesGotEqualWeights() throws IOException {
+    void shouldRecognizeAResubmittedJobWhoseFilesGotDefaultWeights() throws IOException {
         Files.writeString(Files.createDirectory(folder.resolve("model")).resolve("config.json"), "{}");
         Files.createFile(folder.resolve("model/model.safetensors"));
         String recipe =
@@ -266,7 +266,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldRefuseAFolderInWhichAnotherJobWorks() {
+    void shouldRejectAFolderThatAnotherJobUses() {
         String dir = folder.resolve("d").toString();
         submit(null, RECIPE, dir);
 
@@ -294,7 +294,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldStartARunAgainThatWaitsForMoreWorkersThanItsJobMayHaveNow() {
+    void shouldRestartAStartingRunScaledBelowItsMinimum() {
         submit("key-1", RECIPE + "cluster: {workers: {min: 2, max: 2}}\n", null);
         scheduler.tell(new JobScheduler.WorkersCounted(2));
         assertThat(launched().recipe().spec().cluster().minWorkers()).isEqualTo(2);
@@ -329,7 +329,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldForgetAJobThatHasEndedAndNeverGiveItsIdOutAgain() {
+    void shouldDeleteAnEndedJobWithoutReusingItsId() {
         submitted();
         scheduler.tell(new JobScheduler.Delete(FIRST, answers.getRef()));
         Refused early = (Refused) answers.receiveMessage(DEADLINE);
@@ -344,14 +344,14 @@ class JobSchedulerActorTest {
         scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
         assertThat(((Refused) answers.receiveMessage(DEADLINE)).cause()).isEqualTo(Cause.NOT_FOUND);
         kit.shutdownTestKit();
-        begin();
+        startScheduler();
         Accepted next = (Accepted) submit("key-1", RECIPE, null);
         assertThat(next.created()).as("its key is forgotten too").isTrue();
         assertThat(next.job().id().value()).isEqualTo("pretrain-0002");
     }
 
     @Test
-    void shouldSayANewChapterAtEachLaunchUntilAStepIsRecorded() {
+    void shouldRequestANewChapterAtEachLaunchUntilAStepIsRecorded() {
         submitted();
         scheduler.tell(new JobScheduler.Stop(FIRST, answers.getRef()));
         answers.receiveMessage(DEADLINE);
@@ -360,13 +360,13 @@ class JobSchedulerActorTest {
         scheduler.tell(new JobScheduler.WorkersCounted(1));
         assertThat(launched().newChapter()).isTrue();
         kit.shutdownTestKit();
-        begin();
+        startScheduler();
         RunRequest second = launched();
         assertThat(second.newChapter()).as("no step came yet").isTrue();
         second.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1));
         await(JobState.RUNNING);
         kit.shutdownTestKit();
-        begin();
+        startScheduler();
         assertThat(launched().newChapter()).isFalse();
     }
 
@@ -383,7 +383,7 @@ class JobSchedulerActorTest {
         views.awaitAssert(DEADLINE, () -> assertThat(figures()).containsExactly(10L, 5L, 2L, 3L));
 
         kit.shutdownTestKit();
-        begin();
+        startScheduler();
         RunRequest again = launched();
         assertThat(figures()).endsWith(5L, 2L, 3L);
         again.replyTo().tell(new RunUpdate.Regrouped(6, List.of("a/w0"), "cpu"));
@@ -401,7 +401,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldSuspendRunsSoThatTheNextSchedulerGoesOnWithThem() {
+    void shouldSuspendRunsSoThatTheNextSchedulerResumesThem() {
         submitted();
         scheduler.tell(new JobScheduler.WorkersCounted(1));
         RunRequest run = launched();
@@ -417,7 +417,7 @@ class JobSchedulerActorTest {
         submit("key-2", RECIPE, null);
         launches.expectNoMessage(Duration.ofMillis(100));
         kit.shutdownTestKit();
-        begin();
+        startScheduler();
         assertThat(launched().resume()).isTrue();
         scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
         JobView next = ((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job();
@@ -426,7 +426,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldHandChangesOfTheDataToTheRunOrToWhoeverMakesThemWithoutOne() {
+    void shouldRouteDataChangesToTheRunOrToTheLauncher() {
         submitted();
         JobScheduler.AddData add = new JobScheduler.AddData(FIRST, List.of("/more"), "1", answers.getRef());
         scheduler.tell(add);
@@ -460,7 +460,7 @@ class JobSchedulerActorTest {
         await(JobState.RUNNING);
 
         kit.shutdownTestKit();
-        begin();
+        startScheduler();
 
         RunRequest again = launched();
         assertThat(again.job()).isEqualTo(FIRST);
@@ -471,18 +471,18 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldRunACleaningWithoutWorkersAndTellHowFarItIs() {
+    void shouldRunAPreprocessingJobWithoutWorkersAndReportProgress() {
         submit("key-1", "kind: prepare\nprepare:\n  in: [raw]\n", null);
         RunRequest run = launched();
         assertThat(run.workers()).isZero();
-        JobView.Cleaning far = new JobView.Cleaning(10, 40, 7, 5, 3, 60.0);
+        JobView.Cleaning progress = new JobView.Cleaning(10, 40, 7, 5, 3, 60.0);
 
-        run.replyTo().tell(new RunUpdate.Cleaned(1, 4, far, Reason.plain("10 of 40 bytes")));
+        run.replyTo().tell(new RunUpdate.Cleaned(1, 4, progress, Reason.plain("10 of 40 bytes")));
         JobView running = await(JobState.RUNNING);
         assertThat(running.step()).isEqualTo(1);
         assertThat(running.steps()).isEqualTo(4);
         assertThat(running.reason()).isEqualTo("10 of 40 bytes");
-        assertThat(running.cleaning()).isEqualTo(far);
+        assertThat(running.cleaning()).isEqualTo(progress);
 
         run.replyTo().tell(new RunUpdate.Waiting("no data node"));
         run.replyTo().tell(new RunUpdate.Finished(4));
@@ -514,7 +514,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldListPagesInOrderAndSayWhatIsUnknown() {
+    void shouldListPagesInOrderAndReportUnknownJobs() {
         submit(null, RECIPE, null);
         submit(null, RECIPE, null);
         submit(null, RECIPE, null);
@@ -540,14 +540,14 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldHoldAJobOfAnEarlierLifeAndLetItGoOnWithOtherWorkersInAnotherFolder() {
+    void shouldHoldAnInterruptedJobAndResumeItWithRevisedWorkersAndFolder() {
         submitted();
         scheduler.tell(new JobScheduler.WorkersCounted(2));
         launched().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
         await(JobState.RUNNING);
         kit.shutdownTestKit();
-        holds = true;
-        begin();
+        holdInterruptedJobs = true;
+        startScheduler();
         scheduler.tell(new JobScheduler.WorkersCounted(3));
         assertThat(await(JobState.STOPPED).reason()).isEqualTo("its node ended before the job did");
 
@@ -568,13 +568,13 @@ class JobSchedulerActorTest {
                 .as("the first request is still known")
                 .isFalse();
         kit.shutdownTestKit();
-        holds = false;
-        begin();
+        holdInterruptedJobs = false;
+        startScheduler();
         assertThat(launched().dir()).as("the revision survives").isEqualTo(moved);
     }
 
     @Test
-    void shouldRefuseToGoOnWithAnotherScienceNamingTheKeys() {
+    void shouldRejectChangedHyperparametersAndNameTheKeys() {
         JobView job = submitted();
         Path dir = Path.of(job.dir());
 
@@ -601,7 +601,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldNotReviseAJobThatHasNotEndedAndSayWhereThereIsNone() {
+    void shouldNotReviseAnActiveOrUnknownJob() {
         assertThat(((Refused) revise(RECIPE, folder)).cause()).isEqualTo(Cause.NOT_FOUND);
         JobView job = submitted();
 

@@ -75,7 +75,7 @@ class JobSerializationTest {
 
     @ParameterizedTest
     @MethodSource("events")
-    void shouldBringEventsBack(JobEvent event) {
+    void shouldRoundTripEvents(JobEvent event) {
         kit.serializationTestKit().verifySerialization(event, true);
     }
 
@@ -110,7 +110,7 @@ class JobSerializationTest {
     }
 
     @Test
-    void shouldBringRequestsAndAnswersBack() {
+    void shouldRoundTripRequestsAndAnswers() {
         var replyTo = kit.createTestProbe(JobAnswer.class).getRef();
         JobView view = new JobView(
                 new JobId("j"),

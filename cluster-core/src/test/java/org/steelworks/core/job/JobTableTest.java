@@ -17,7 +17,7 @@ class JobTableTest {
     }
 
     @Test
-    void shouldIgnoreAndCountEventsOfASchedulerThatLostItsOffice() {
+    void shouldIgnoreAndCountEventsOfAFencedScheduler() {
         JobTable table = submitted();
         table.apply(new JobEvent.SchedulerStarted(2, 6, "m"));
 
@@ -42,7 +42,7 @@ class JobTableTest {
     }
 
     @Test
-    void shouldForgetAJobWithItsKeyAndCountItStill() {
+    void shouldDeleteAJobAndItsKeyWithoutReusingItsNumber() {
         JobTable table = submitted();
 
         table.apply(new JobEvent.Deleted(1, 6, "pretrain-0001"));

@@ -106,11 +106,11 @@ class JournalOutageActorTest {
     }
 
     private ProcessingResult process(String id, JournalOperation operation) {
-        Database now = database;
-        if (now == Database.SERVES) {
+        Database mode = database;
+        if (mode == Database.SERVES) {
             return ProcessingSuccess.getInstance();
         }
-        if (now == Database.KEEPS_AND_IS_AWAY && operation instanceof WriteEvents write) {
+        if (mode == Database.KEEPS_AND_IS_AWAY && operation instanceof WriteEvents write) {
             database = Database.IS_AWAY;
             storage.persistForRecovery(id, List.copyOf(write.getBatch()));
         }
@@ -147,7 +147,7 @@ class JournalOutageActorTest {
     }
 
     @Test
-    void shouldSayWhyChangesWaitLetRunsGoOnAndRecordTheirEndsLater() {
+    void shouldReportTheOutageKeepRunsAliveAndRecordTheirResultsLater() {
         submit("first");
         RunRequest run = launches.receiveMessage(DEADLINE);
         database = Database.IS_AWAY;
@@ -181,7 +181,7 @@ class JournalOutageActorTest {
     }
 
     @Test
-    void shouldAcceptASubmitOnceWhoseWriteFailedAfterItWasStored() {
+    void shouldCreateOneJobIfAWriteFailsAfterBeingStored() {
         submit("warm");
         launches.receiveMessage(DEADLINE);
         database = Database.KEEPS_AND_IS_AWAY;

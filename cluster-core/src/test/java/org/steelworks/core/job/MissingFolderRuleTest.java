@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class MissingFolderRuleTest {
     @Test
-    void shouldNotBeginARunAnewWhoseFilesAreOnAnotherNode() {
+    void shouldNotRestartFromScratchIfTheFilesAreOnAnotherNode() {
         assertThat(MissingFolderRule.refusal("/runs/a", 7, true))
                 .startsWith("its folder /runs/a is not on the control node")
                 .contains("steel.jobs.dir");

@@ -22,19 +22,19 @@ import java.util.stream.Stream;
  * server binaries. Under root it runs as the user {@code postgres}, because PostgreSQL refuses to run as root.
  */
 public final class PostgresServer implements AutoCloseable {
-    private static final long PATIENCE_S = 60;
+    private static final long TIMEOUT_SECONDS = 60;
     private static final String LOOPBACK = "127.0.0.1";
 
     private final String address;
-    private final List<String> around;
-    private final Path programs;
+    private final List<String> commandPrefix;
+    private final Path binDir;
     private final Path folder;
     private final int port;
 
-    private PostgresServer(Path programs, Path folder, int port, String address, List<String> around) {
+    private PostgresServer(Path binDir, Path folder, int port, String address, List<String> commandPrefix) {
         this.address = address;
-        this.around = around;
-        this.programs = programs;
+        this.commandPrefix = commandPrefix;
+        this.binDir = binDir;
         this.folder = folder;
         this.port = port;
     }
@@ -47,10 +47,10 @@ public final class PostgresServer implements AutoCloseable {
      * Starts a server in a test's private network, trusting all clients there.
      *
      * @param address the server's address in that network
-     * @param around the command prefix that runs a program in that network
+     * @param commandPrefix the command prefix that runs a program in that network
      */
-    public static PostgresServer start(String address, List<String> around) throws IOException, InterruptedException {
-        Path programs = programs();
+    public static PostgresServer start(String address, List<String> commandPrefix) throws IOException, InterruptedException {
+        Path binDir = binDir();
         Path folder = Files.createTempDirectory("steel-postgres-");
         if (isRoot()) {
             Files.setOwner(
@@ -61,7 +61,7 @@ public final class PostgresServer implements AutoCloseable {
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
-        PostgresServer server = new PostgresServer(programs, folder, port, address, around);
+        PostgresServer server = new PostgresServer(binDir, folder, port, address, commandPrefix);
         server.run("initdb", "--username=steel", "--auth=trust", "--no-sync", "--encoding=UTF8", "--locale=C");
         if (!address.equals(LOOPBACK)) {
             Files.writeString(
@@ -89,7 +89,7 @@ public final class PostgresServer implements AutoCloseable {
         return "root".equals(System.getProperty("user.name"));
     }
 
-    private static Path programs() throws IOException {
+    private static Path binDir() throws IOException {
         Path installed = Path.of("/usr/lib/postgresql");
         Optional<Path> newest = Optional.empty();
         if (Files.isDirectory(installed)) {
@@ -99,9 +99,9 @@ public final class PostgresServer implements AutoCloseable {
                         .max(Comparator.naturalOrder());
             }
         }
-        for (String on : System.getenv("PATH").split(":")) {
-            if (newest.isEmpty() && Files.isExecutable(Path.of(on, "initdb"))) {
-                newest = Optional.of(Path.of(on));
+        for (String pathEntry : System.getenv("PATH").split(":")) {
+            if (newest.isEmpty() && Files.isExecutable(Path.of(pathEntry, "initdb"))) {
+                newest = Optional.of(Path.of(pathEntry));
             }
         }
         return newest.orElseThrow(() -> new IllegalStateException("This test needs the programs of a PostgreSQL server"
@@ -127,25 +127,25 @@ public final class PostgresServer implements AutoCloseable {
     }
 
     private void run(String program, String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(around);
+        List<String> command = new ArrayList<>(commandPrefix);
         if (isRoot()) {
             command.addAll(List.of("runuser", "--user=postgres", "--"));
         }
-        command.addAll(List.of(programs.resolve(program).toString(), "--pgdata=" + folder.resolve("data")));
+        command.addAll(List.of(binDir.resolve(program).toString(), "--pgdata=" + folder.resolve("data")));
         command.addAll(List.of(arguments));
-        Path said = Files.createTempFile("steel-postgres-", ".txt");
+        Path outputFile = Files.createTempFile("steel-postgres-", ".txt");
         try {
             Process process = new ProcessBuilder(command)
                     .directory(folder.toFile())
                     .redirectErrorStream(true)
-                    .redirectOutput(said.toFile())
+                    .redirectOutput(outputFile.toFile())
                     .start();
-            if (!process.waitFor(PATIENCE_S, TimeUnit.SECONDS) || process.exitValue() != 0) {
+            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
                 process.destroyForcibly();
-                throw new IOException(command + " failed: " + Files.readString(said));
+                throw new IOException(command + " failed: " + Files.readString(outputFile));
             }
         } finally {
-            Files.delete(said);
+            Files.delete(outputFile);
         }
     }
 

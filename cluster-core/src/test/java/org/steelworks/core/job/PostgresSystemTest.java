@@ -72,13 +72,13 @@ class PostgresSystemTest {
         sql("CREATE DATABASE together");
         JobSettings.Database database = database(server.url().replace("/postgres", "/together"));
         int nodes = 6;
-        CyclicBarrier together = new CyclicBarrier(nodes);
+        CyclicBarrier barrier = new CyclicBarrier(nodes);
         List<CompletableFuture<Void>> starts = new ArrayList<>();
         for (int node = 0; node < nodes; node++) {
             starts.add(CompletableFuture.runAsync(
                     () -> {
                         try {
-                            together.await();
+                            barrier.await();
                         } catch (Exception e) {
                             throw new IllegalStateException(e);
                         }
@@ -106,17 +106,17 @@ class PostgresSystemTest {
     }
 
     @Test
-    void shouldSayThatTheServerIsAwayBeforeAnybodyAsksForAChange() throws Exception {
+    void shouldReportAnOutageWhileIdle() throws Exception {
         sql("CREATE DATABASE quiet");
         String url = server.url().replace("/postgres", "/quiet");
         try (TrialScheduler jobs = new TrialScheduler(config(url), folder)) {
             jobs.awaitNotice(SchedulerNotice::accepting);
 
             server.stop();
-            SchedulerNotice away = jobs.awaitNotice(notice -> !notice.accepting());
+            SchedulerNotice outage = jobs.awaitNotice(notice -> !notice.accepting());
             server.serve();
 
-            assertThat(away.reason().english()).contains("127.0.0.1");
+            assertThat(outage.reason().english()).contains("127.0.0.1");
             jobs.awaitNotice(SchedulerNotice::accepting);
         }
     }

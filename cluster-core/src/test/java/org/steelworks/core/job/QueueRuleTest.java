@@ -31,7 +31,7 @@ class QueueRuleTest {
                 new Shares());
 
         assertThat(decision.grants()).containsExactly(new Grant(B, 1), new Grant(A, 1));
-        assertThat(sentences(decision)).containsEntry(C, "the job needs 1 worker, 0 of 2 are free");
+        assertThat(reasonTexts(decision)).containsEntry(C, "the job needs 1 worker, 0 of 2 are free");
     }
 
     @Test
@@ -52,37 +52,37 @@ class QueueRuleTest {
                 new Shares());
 
         assertThat(decision.grants()).isEmpty();
-        assertThat(sentences(decision))
+        assertThat(reasonTexts(decision))
                 .containsEntry(A, "the job needs 4 workers, 2 of 4 are free")
                 .containsEntry(B, "the job is queued after job a (priority 3)");
     }
 
     @Test
-    void shouldNotLetAJobThatTheClusterIsTooSmallForHoldUpOthers() {
+    void shouldNotLetAnOversizedJobBlockTheQueue() {
         Decision decision = QueueRule.decide(
                 List.of(new Waiting(A, 9, 1, 8, 8, null), new Waiting(B, 0, 2, 1, 1, null)),
                 new Capacity(2, 2, 0, 10),
                 new Shares());
 
         assertThat(decision.grants()).containsExactly(new Grant(B, 1));
-        assertThat(sentences(decision))
+        assertThat(reasonTexts(decision))
                 .containsEntry(
                         A, "the job needs 8 workers, the cluster has 2: start more, or lower cluster.workers.min");
     }
 
     @Test
-    void shouldStartJobsWithoutDevicesWithoutWorkersUpToTheLimitOfRuns() {
+    void shouldStartJobsThatNeedNoWorkersUpToTheRunLimit() {
         Decision decision = QueueRule.decide(
                 List.of(new Waiting(A, 0, 1, 0, 0, null), new Waiting(B, 0, 2, 0, 0, null)),
                 new Capacity(0, 0, 1, 2),
                 new Shares());
 
         assertThat(decision.grants()).containsExactly(new Grant(A, 0));
-        assertThat(sentences(decision)).containsEntry(B, "the job waits for a run to end: 2 may run at once");
+        assertThat(reasonTexts(decision)).containsEntry(B, "the job waits for a run to end: 2 may run at once");
     }
 
     @Test
-    void shouldGiveRunsWhatIsFreeOnceNobodyWaitsForWorkers() {
+    void shouldGiveFreeWorkersToRunsIfNoQueuedJobNeedsThem() {
         List<QueueRule.Running> runs =
                 List.of(new QueueRule.Running(A, 0, 1, 1, 8, null), new QueueRule.Running(B, 5, 2, 2, 3, null));
         Capacity capacity = new Capacity(7, 4, 2, 10);
@@ -104,7 +104,7 @@ class QueueRuleTest {
     }
 
     @Test
-    void shouldGiveAnOwnerNoMoreThanItsShareAndHoldUpNobodyForIt() {
+    void shouldEnforceAnOwnersQuotaWithoutBlockingOthers() {
         JobOwner ada = new JobOwner("ada", 0, 3);
         JobOwner bob = new JobOwner("bob", 0, 0);
         List<Waiting> queue = List.of(
@@ -118,7 +118,7 @@ class QueueRuleTest {
         Decision decision = QueueRule.decide(queue, capacity, shares);
 
         assertThat(decision.grants()).containsExactly(new Grant(A, 2), new Grant(C, 2));
-        assertThat(sentences(decision))
+        assertThat(reasonTexts(decision))
                 .containsOnly(Map.entry(
                         B, "the job waits for another run of the token 'ada', which may have 3 workers at once"));
         assertThat(QueueRule.widen(runs, decision, queue, capacity, shares))
@@ -158,20 +158,20 @@ class QueueRuleTest {
 
         Decision decision = QueueRule.decide(queue, new Capacity(workers, free, running, 3), new Shares());
 
-        String given = queue.stream()
+        String granted = queue.stream()
                 .map(job -> decision.grants().stream()
                         .filter(grant -> grant.job().equals(job.job()))
                         .map(grant -> String.valueOf(grant.workers()))
                         .findFirst()
                         .orElse("-"))
                 .collect(Collectors.joining(" "));
-        assertThat(given).isEqualTo(grants);
-        assertThat(sentences(decision))
+        assertThat(granted).isEqualTo(grants);
+        assertThat(reasonTexts(decision))
                 .as("everybody else has a reason")
                 .hasSize(queue.size() - decision.grants().size());
     }
 
-    private static Map<JobId, String> sentences(QueueRule.Decision decision) {
+    private static Map<JobId, String> reasonTexts(QueueRule.Decision decision) {
         return decision.reasons().entrySet().stream()
                 .collect(Collectors.toMap(
                         Map.Entry::getKey, entry -> entry.getValue().english()));

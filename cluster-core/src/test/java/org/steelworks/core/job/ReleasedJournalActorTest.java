@@ -25,7 +25,7 @@ class ReleasedJournalActorTest {
     Path folder;
 
     @Test
-    void shouldBringBackEveryJob() throws Exception {
+    void shouldRestoreEveryJob() throws Exception {
         try (InputStream packed = getClass().getResourceAsStream("/released/journal.mv.db.gz");
                 InputStream file = new GZIPInputStream(packed)) {
             Files.copy(file, folder.resolve("journal.mv.db"));

@@ -50,7 +50,7 @@ class ReviseRuleTest {
     @MethodSource("decisions")
     @SuppressWarnings("ReferenceEquality")
     void shouldLetWorkersAndFoldersDifferOnceTheJobHasEnded(
-            String what, boolean ended, Recipe recipe, String dir, List<String> differences, String expected) {
+            String description, boolean ended, Recipe recipe, String dir, List<String> differences, String expected) {
         JobTable table = new JobTable();
         table.apply(submitted("pretrain-0001", "/a"));
         table.apply(submitted("pretrain-0002", "/b"));
@@ -65,7 +65,7 @@ class ReviseRuleTest {
         String decided = outcome instanceof ChangeRule.Refuse refused
                 ? refused.answer().cause().name()
                 : outcome.getClass().getSimpleName();
-        assertThat(decided).as(what).isEqualTo(expected);
+        assertThat(decided).as(description).isEqualTo(expected);
         if (outcome instanceof ChangeRule.Change changed) {
             assertThat(changed.event())
                     .isEqualTo(new JobEvent.Revised(

@@ -60,16 +60,16 @@ class SubmitRuleTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource
-    void refusedBeforeTheRecipeIsRead(String what, JobScheduler.Submit submit, Cause cause) {
+    void refusedBeforeTheRecipeIsRead(String description, JobScheduler.Submit submit, Cause cause) {
         assertThat(((SubmitRule.Refuse) SubmitRule.beforeRecipe(table(), submit, SETTINGS))
                         .answer()
                         .cause())
-                .as(what)
+                .as(description)
                 .isEqualTo(cause);
     }
 
     @Test
-    void shouldKnowARepeatedSubmitAndLetNewOnesPass() {
+    void shouldDetectDuplicatesAndAcceptNewSubmissions() {
         assertThat(SubmitRule.beforeRecipe(table(), submit("used", "text", "/busy", "first"), SETTINGS))
                 .isEqualTo(new SubmitRule.Repeated(new JobId("pretrain-0001")));
         assertThat(SubmitRule.beforeRecipe(table(), submit("k".repeat(200), "text", null, null), SETTINGS))
@@ -80,7 +80,7 @@ class SubmitRuleTest {
     }
 
     @Test
-    void shouldRefuseMoreThanMayWait() {
+    void shouldRejectASubmissionWhenTheQueueIsFull() {
         JobTable table = table();
         JobScheduler.Submit second = submit(null, "text", null, null);
         table.apply(((SubmitRule.New) SubmitRule.withRecipe(table, second, recipe, SETTINGS, 1, 6)).event());
@@ -109,7 +109,7 @@ class SubmitRuleTest {
     }
 
     @Test
-    void shouldTakeWhatTheRecipeSaysAndNameWhatHasNoName() {
+    void shouldUseRecipeValuesAndDefaultTheName() {
         JobEvent.Submitted event = ((SubmitRule.New)
                         SubmitRule.withRecipe(table(), submit(null, "text", null, " "), recipe, SETTINGS, 7, 6))
                 .event();
@@ -136,8 +136,8 @@ class SubmitRuleTest {
                 SETTINGS,
                 1,
                 6);
-        if (outcome instanceof SubmitRule.New made) {
-            table.apply(made.event());
+        if (outcome instanceof SubmitRule.New created) {
+            table.apply(created.event());
         }
         return outcome;
     }

@@ -17,7 +17,7 @@ import org.steelworks.core.leaf.LeafRange;
 
 class KryoRegistryTest {
     @Test
-    void shouldKeepTheIdsOfCommonValuesForEver() {
+    void shouldKeepTheIdsOfCommonValuesStable() {
         assertThat(KryoRegistry.standard().entries())
                 .contains(
                         new Entry(64, WorkerId.class),
@@ -31,7 +31,7 @@ class KryoRegistryTest {
     }
 
     @Test
-    void shouldPutVocabulariesTogetherInOrderOfId() {
+    void shouldMergeVocabulariesInIdOrder() {
         KryoRegistry registry =
                 KryoRegistry.of(List.of(vocabulary(200, RunId.class), vocabulary(100, JobId.class, WorkerId.class)));
 
@@ -41,7 +41,7 @@ class KryoRegistryTest {
     }
 
     @Test
-    void shouldNameBothClassesOfOneId() {
+    void shouldNameBothClassesInAnIdCollision() {
         assertThatThrownBy(() -> KryoRegistry.of(
                         List.of(vocabulary(100, JobId.class, RunId.class), vocabulary(101, WorkerId.class))))
                 .hasMessageContaining("wire id 101")
@@ -50,7 +50,7 @@ class KryoRegistryTest {
     }
 
     @Test
-    void shouldRefuseAClassWithTwoIdsAnIdOfKryosOwnAndAClassThatIsNoRecord() {
+    void shouldRejectDuplicateClassesReservedIdsAndNonRecords() {
         assertThatThrownBy(() -> KryoRegistry.of(List.of(vocabulary(100, JobId.class, JobId.class))))
                 .hasMessageContaining("two wire ids, 100 and 101");
         assertThatThrownBy(() -> KryoRegistry.of(List.of(vocabulary(63, JobId.class))))

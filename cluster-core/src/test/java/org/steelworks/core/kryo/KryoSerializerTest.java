@@ -163,7 +163,7 @@ class KryoSerializerTest {
     }
 
     @Test
-    void shouldKeepItsBytes() throws Exception {
+    void shouldKeepTheEncodingStable() throws Exception {
         // Class id 506 + 2 as a variable-length integer; then the components by name: count 3 and the range's 16 and 40
         // in zigzag, a 1 for "not null" before the range, and text whose last byte has its high bit set.
         String bytes = "fc03" + "06" + "01" + "20" + "50" + "61e2";
@@ -197,9 +197,9 @@ class KryoSerializerTest {
 
     @Test
     void shouldRefuseAnotherManifestAndTooManyBytes() {
-        byte[] sound = serializer.toBinary(new Numbers(null, null, null, null, null, 0));
+        byte[] valid = serializer.toBinary(new Numbers(null, null, null, null, null, 0));
 
-        assertThat(refused(sound, "k1")).isEqualTo(Reason.UNKNOWN_MANIFEST);
+        assertThat(refused(valid, "k1")).isEqualTo(Reason.UNKNOWN_MANIFEST);
         assertThat(refused(new byte[LIMIT + 1], KryoSerializer.MANIFEST)).isEqualTo(Reason.TOO_LARGE);
     }
 
@@ -217,32 +217,32 @@ class KryoSerializerTest {
     }
 
     @Test
-    void shouldRefuseAValueThatIsNoMessage() {
+    void shouldRejectAValueThatIsNotAMessage() {
         assertThat(refused(serializer.toBinary("just text"))).isEqualTo(Reason.NOT_A_MESSAGE);
         assertThat(refused(serializer.toBinary(List.of(1)))).isEqualTo(Reason.NOT_A_MESSAGE);
         assertThat(refused(new byte[] {0})).isEqualTo(Reason.NOT_A_MESSAGE);
     }
 
     @Test
-    void shouldRefuseEveryPrefixAndEverySuffix() {
-        byte[] sound = serializer.toBinary(
+    void shouldRejectTruncatedInputAndTrailingBytes() {
+        byte[] valid = serializer.toBinary(
                 new Parcel("text 鋼", List.of(1, "b"), Map.of("k", 2.5), Set.of(3L), new Nothing(), Weather.STORM));
 
-        for (int length = 0; length < sound.length; length++) {
-            assertThat(refused(Arrays.copyOf(sound, length))).isNotNull();
+        for (int length = 0; length < valid.length; length++) {
+            assertThat(refused(Arrays.copyOf(valid, length))).isNotNull();
         }
-        assertThat(refused(Arrays.copyOf(sound, sound.length + 1))).isEqualTo(Reason.MALFORMED);
+        assertThat(refused(Arrays.copyOf(valid, valid.length + 1))).isEqualTo(Reason.MALFORMED);
     }
 
     @Test
-    void shouldRefuseLyingLengthsBeforeTakingMemory() {
+    void shouldRejectInvalidLengthsBeforeAllocating() {
         int claimed = 400_000_000;
         for (int id : new int[] {16, 17, 18, 20, 21, 22, 23, 24, 25}) {
-            Output lying = new Output(64);
-            lying.writeVarInt(id + 2, true);
-            lying.writeVarInt(claimed, true);
-            assertThat(allocatedBy(() -> refused(lying.toBytes()))).isLessThan(1L << 20);
-            assertThat(refused(lying.toBytes())).isEqualTo(Reason.MALFORMED);
+            Output forged = new Output(64);
+            forged.writeVarInt(id + 2, true);
+            forged.writeVarInt(claimed, true);
+            assertThat(allocatedBy(() -> refused(forged.toBytes()))).isLessThan(1L << 20);
+            assertThat(refused(forged.toBytes())).isEqualTo(Reason.MALFORMED);
         }
         Output text = new Output(64);
         text.writeVarInt(1 + 2, true);
@@ -264,8 +264,8 @@ class KryoSerializerTest {
     }
 
     @Test
-    void shouldNeitherFailNorSwellOnMutatedBytes(Random random) throws Exception {
-        byte[][] sound = {
+    void shouldNotCrashOrOverallocateOnMutatedBytes(Random random) throws Exception {
+        byte[][] valid = {
             serializer.toBinary(new Parcel(
                     "text 鋼",
                     List.of(List.of(1, "b"), new int[] {1, 2}, new double[3]),
@@ -281,7 +281,7 @@ class KryoSerializerTest {
         int rounds = 30_000;
         long allocated = allocated();
         for (int i = 0; i < rounds; i++) {
-            byte[] mutated = mutate(sound[i % sound.length], random);
+            byte[] mutated = mutate(valid[i % valid.length], random);
             try {
                 serializer.fromBinary(mutated, KryoSerializer.MANIFEST);
             } catch (WireRefusedException e) {
@@ -294,8 +294,8 @@ class KryoSerializerTest {
         assertThat((allocated() - allocated) / rounds).isLessThan(256L << 10);
     }
 
-    private static byte[] mutate(byte[] sound, Random random) {
-        byte[] mutated = Arrays.copyOf(sound, random.nextInt(4) == 0 ? random.nextInt(sound.length) : sound.length);
+    private static byte[] mutate(byte[] valid, Random random) {
+        byte[] mutated = Arrays.copyOf(valid, random.nextInt(4) == 0 ? random.nextInt(valid.length) : valid.length);
         for (int i = random.nextInt(6); i >= 0 && mutated.length > 0; i--) {
             int at = random.nextInt(mutated.length);
             mutated[at] =

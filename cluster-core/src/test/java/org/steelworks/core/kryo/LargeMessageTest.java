@@ -41,7 +41,7 @@ import org.steelworks.core.testkit.SeedExtension;
 class LargeMessageTest {
     private static final RunId RUN = new RunId("largest");
     private static final Member MEMBER = new Member(new WorkerId("node-1", 0), 1_700_000_000_000L);
-    private static final int BUCKETS = BucketPlan.MOST_BUCKETS;
+    private static final int BUCKETS = BucketPlan.MAX_BUCKETS;
 
     private static ActorTestKit sender;
     private static ActorTestKit receiver;
@@ -70,7 +70,7 @@ class LargeMessageTest {
     }
 
     @Test
-    void shouldCarryWhatAWorkerSavedOfTheLargestModel(Random random) {
+    void shouldCarryTheSaveReportOfTheLargestModel(Random random) {
         List<SavedBucket> buckets = new ArrayList<>();
         for (int bucket = 0; bucket < BUCKETS; bucket++) {
             long first = bucket * (12L << 20);
@@ -126,7 +126,7 @@ class LargeMessageTest {
                 "");
 
         WorkerProtocol.Enter arrived =
-                (WorkerProtocol.Enter) sent(new WorkerProtocol.Enter(RUN, plan, endpoints, null));
+                (WorkerProtocol.Enter) sendAndReceive(new WorkerProtocol.Enter(RUN, plan, endpoints, null));
 
         assertThat(arrived.plan().sources()).isEqualTo(sources);
         assertThat(arrived.plan().generation().members()).isEqualTo(members);
@@ -135,9 +135,9 @@ class LargeMessageTest {
     }
 
     @Test
-    void shouldSayAtTheSenderThatAMessageIsTooLarge() {
+    void shouldLogAnOversizedMessageAtTheSender() {
         TestProbe<WireMessage> probe = receiver.createTestProbe();
-        String reason = "x".repeat(KryoSettings.LEAST_LIMIT);
+        String reason = "x".repeat(KryoSettings.MIN_LIMIT);
 
         LoggingTestKit.error(WireRefusedException.class).expect(sender.system(), () -> {
             remote(probe.getRef()).tell(new WorkerProtocol.Leave(RUN, reason));
@@ -149,10 +149,10 @@ class LargeMessageTest {
     }
 
     private static void assertArrives(WireMessage message) {
-        assertThat(sent(message)).isEqualTo(message);
+        assertThat(sendAndReceive(message)).isEqualTo(message);
     }
 
-    private static WireMessage sent(WireMessage message) {
+    private static WireMessage sendAndReceive(WireMessage message) {
         TestProbe<WireMessage> probe = receiver.createTestProbe();
         remote(probe.getRef()).tell(message);
         return probe.receiveMessage(Duration.ofSeconds(30));

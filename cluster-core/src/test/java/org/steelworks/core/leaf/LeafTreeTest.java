@@ -17,27 +17,27 @@ class LeafTreeTest {
     private static final String SUM = "(%s+%s)";
 
     /** Returns the summation expression for workers whose ranges start at the given leaves. */
-    private static String sum(int leaves, int... firsts) {
+    private static String sum(int leaves, int... firstLeaves) {
         LeafTree tree = new LeafTree(leaves);
         Map<Node, String> sent = new HashMap<>();
-        for (int worker = 0; worker < firsts.length; worker++) {
-            int end = worker + 1 < firsts.length ? firsts[worker + 1] : leaves;
-            for (Node root : tree.roots(new LeafRange(firsts[worker], end))) {
-                sent.put(root, within(tree, root));
+        for (int worker = 0; worker < firstLeaves.length; worker++) {
+            int end = worker + 1 < firstLeaves.length ? firstLeaves[worker + 1] : leaves;
+            for (Node root : tree.roots(new LeafRange(firstLeaves[worker], end))) {
+                sent.put(root, localSum(tree, root));
             }
         }
         return tree.sum(tree.root(), sent, SUM::formatted);
     }
 
     /** Returns the expression that a worker sums locally for one root. */
-    private static String within(LeafTree tree, Node root) {
+    private static String localSum(LeafTree tree, Node root) {
         Map<Node, String> leaves = new HashMap<>();
         for (int leaf = 0; leaf < tree.leaves(); leaf++) {
             leaves.put(new Node(0, leaf), leaf >= root.first() && leaf < tree.end(root) ? "" + leaf : "-");
         }
         return tree.sum(tree.root(), leaves, (left, right) -> {
-            boolean out = left.equals("-") || right.equals("-");
-            return out ? (left.equals("-") ? right : left) : SUM.formatted(left, right);
+            boolean outsideRoot = left.equals("-") || right.equals("-");
+            return outsideRoot ? (left.equals("-") ? right : left) : SUM.formatted(left, right);
         });
     }
 
@@ -53,7 +53,7 @@ class LeafTreeTest {
         "8, (((0+1)+(2+3))+((4+5)+(6+7)))",
         "9, ((((0+1)+(2+3))+((4+5)+(6+7)))+8)"
     })
-    void shouldAddInTheSameShapeWhoeverComputes(int leaves, String shape) {
+    void shouldSumInTheSameOrderForAnyAssignment(int leaves, String shape) {
         assertThat(sum(leaves, 0)).isEqualTo(shape);
         for (int second = 1; second < leaves; second++) {
             assertThat(sum(leaves, 0, second))
@@ -86,7 +86,7 @@ class LeafTreeTest {
     }
 
     @Test
-    void shouldSayThatLeavesAreMissing() {
+    void shouldReportMissingLeaves() {
         LeafTree tree = new LeafTree(4);
 
         assertThatThrownBy(() -> tree.sum(tree.root(), Map.of(new Node(1, 0), "left"), SUM::formatted))
@@ -97,7 +97,7 @@ class LeafTreeTest {
     }
 
     @Test
-    void shouldKnowNeighboursOfANode() {
+    void shouldFindSiblingAndParent() {
         LeafTree tree = new LeafTree(8);
 
         assertThat(List.of(tree.sibling(new Node(1, 2)), tree.sibling(new Node(1, 3)), tree.parent(new Node(1, 3))))
@@ -105,7 +105,7 @@ class LeafTreeTest {
     }
 
     @Test
-    void shouldCountTheSubtreesThatItNames() {
+    void shouldCountRootsConsistently() {
         for (int leaves = 1; leaves <= 40; leaves++) {
             LeafTree tree = new LeafTree(leaves);
             for (int from = 0; from < leaves; from++) {

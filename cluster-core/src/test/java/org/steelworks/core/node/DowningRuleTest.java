@@ -55,11 +55,11 @@ class DowningRuleTest {
         }
 
         /** Marks the selected links as broken for a random duration in the given range. */
-        void breakLinks(BiPredicate<Peer, Peer> which, long leastMs, long mostMs) {
+        void breakLinks(BiPredicate<Peer, Peer> selector, long minMs, long maxMs) {
             for (int i = 0; i < members.size(); i++) {
                 for (int j = 0; j < i; j++) {
-                    if (which.test(members.get(i), members.get(j))) {
-                        broken.put(link(members.get(i), members.get(j)), random.nextLong(leastMs, mostMs + 1));
+                    if (selector.test(members.get(i), members.get(j))) {
+                        broken.put(link(members.get(i), members.get(j)), random.nextLong(minMs, maxMs + 1));
                     }
                 }
             }
@@ -154,7 +154,7 @@ class DowningRuleTest {
     }
 
     @Test
-    void theMajorityLosesNobodyOfItsOwnWhateverGossipIsStillMissing() {
+    void theMajorityNeverDownsItsOwnMembersDespiteMissingGossip() {
         forAll(world -> {
             List<Peer> controls = new ArrayList<>(world.controls());
             Collections.shuffle(controls, world.random);
@@ -172,7 +172,7 @@ class DowningRuleTest {
     }
 
     @Test
-    void oneBrokenLinkCostsItsWorkerOrElseItsYoungerEnd() {
+    void oneBrokenLinkDownsItsWorkerOrElseItsYoungerNode() {
         forAll(world -> {
             int younger = 1 + world.random.nextInt(world.members.size() - 1);
             Peer young = world.members.get(younger);

@@ -101,7 +101,7 @@ class DowningTest {
     }
 
     /** Lets the cluster run for a time in which the node must stay a member. */
-    private static void stays(ActorSystem system, Duration time) {
+    private static void assertStaysMember(ActorSystem system, Duration time) {
         await().during(time).atMost(DEADLINE).until(() -> !Cluster.get(system).isTerminated());
     }
 
@@ -117,7 +117,7 @@ class DowningTest {
         // reachability never stays the same for stable-after
         for (ActorSystem worker : workers) {
             isolate(worker);
-            stays(control, STABLE_AFTER.multipliedBy(2).dividedBy(3));
+            assertStaysMember(control, STABLE_AFTER.multipliedBy(2).dividedBy(3));
         }
 
         awaitMembers(control, 1);
@@ -155,7 +155,7 @@ class DowningTest {
                 List.of("127.0.0.1:"
                         + Cluster.get(member).selfAddress().getPort().orElseThrow())));
 
-        try (Node node = Node.start(NodeSettings.from(upgraded.withFallback(defaults)), life -> Behaviors.empty())) {
+        try (Node node = Node.start(NodeSettings.from(upgraded.withFallback(defaults)), incarnation -> Behaviors.empty())) {
             await().atMost(DEADLINE)
                     .until(() -> JoinRefusals.reason(node.settings().name()).contains("run the same version of steel"));
         }
@@ -163,7 +163,7 @@ class DowningTest {
     }
 
     @Test
-    void brokenLinksCostTheWorkerAndTheYoungerControlNode() {
+    void brokenLinksDownTheWorkerAndTheYoungerControlNode() {
         ActorSystem first = join("control", 3);
         ActorSystem second = join("control", 3);
         awaitMembers(first, 2);

@@ -13,7 +13,7 @@ import org.steelworks.core.testkit.Faults;
 @Faults({29, 35})
 class FoundingRuleTest {
     @Test
-    void shouldGiveUpAClusterThatOthersCouldJoinAndDoNot() {
+    void shouldAbandonAMinorityClusterThatReachablePeersDoNotJoin() {
         assertThat(decide(0, 2, 1, List.of())).as("the others have not started").isEqualTo(WAIT);
         assertThat(decide(0, 2, 1, List.of(12L))).as("it is about to ask").isEqualTo(WAIT);
         assertThat(decide(0, 2, 1, List.of(15L))).isEqualTo(START_OVER);
@@ -22,7 +22,7 @@ class FoundingRuleTest {
     }
 
     @Test
-    void shouldFoundInTurnWhereAMajorityWaits() {
+    void shouldTakeTurnsFoundingWhenAMajorityIsWaiting() {
         assertThat(decide(1, 2, 0, List.of(29L))).isEqualTo(WAIT);
         assertThat(decide(1, 2, 0, List.of(30L))).isEqualTo(FOUND);
         assertThat(decide(2, 2, 0, List.of(30L))).as("the second one's turn").isEqualTo(WAIT);

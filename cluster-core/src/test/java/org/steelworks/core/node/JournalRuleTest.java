@@ -25,13 +25,13 @@ class JournalRuleTest {
     }
 
     @Test
-    void shouldRefuseASharedJournalBesideOneThatIsNot() {
+    void shouldRejectMixingSharedAndPrivateJournals() {
         assertThat(refusal("beta", "shared", List.of(new Control("alpha", "alpha", "", true))))
                 .isNotEmpty();
     }
 
     @Test
-    void shouldLetThoseStayThatShareTheirJournalOrSayNothing() {
+    void shouldAcceptSharedOrUnreportedJournals() {
         assertThat(refusal("beta", "shared", List.of(new Control("alpha", "shared", "", true))))
                 .isEmpty();
         assertThat(refusal("beta", "beta", List.of(new Control("alpha", "", "", true))))
@@ -40,7 +40,7 @@ class JournalRuleTest {
     }
 
     @Test
-    void shouldRefuseTheYoungerOfTwoWhoseFolderOfJobsIsNotTheSame() {
+    void shouldRejectTheYoungerNodeIfJobFoldersDiffer() {
         Control younger = new Control("beta", "shared", "b2", false);
 
         assertThat(JournalRule.refusal(younger, List.of(new Control("alpha", "shared", "a1", true))))

@@ -28,7 +28,7 @@ import org.steelworks.core.testkit.Faults;
 /** Tests control nodes that start while their database server is down. */
 @Faults(55)
 class LateJournalSystemTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir
     Path folder;
@@ -68,26 +68,26 @@ class LateJournalSystemTest {
                     .hasMessageContaining("cannot be opened");
 
             try (Node node = Node.start(settings(server.url(), false), incarnation -> Behaviors.empty())) {
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT)
                         .until(() ->
                                 Cluster.get(node.system()).selfMember().status().equals(MemberStatus.up()));
                 server.serve();
 
-                await().atMost(PATIENCE).until(() -> hasJournal(server));
+                await().atMost(TIMEOUT).until(() -> hasJournal(server));
                 assertThat(node.incarnation()).isEqualTo(1);
             }
         }
     }
 
     @Test
-    void shouldLeaveWhenTheDatabaseIsThereAndTheJournalCannotBe() throws Exception {
+    void shouldLeaveIfTheDatabaseIsUpButTheJournalCannotBeCreated() throws Exception {
         try (PostgresServer server = PostgresServer.start()) {
             server.stop();
             Node node =
                     Node.start(settings(server.url() + "?currentSchema=mill", false), incarnation -> Behaviors.empty());
             server.serve();
 
-            node.closed().toCompletableFuture().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            node.closed().toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
     }
 }

@@ -37,18 +37,18 @@ public final class NodeProcess {
         Signal.handle(new Signal("TERM"), signal -> end.countDown());
         NodeSettings settings = NodeSettings.from(
                 ConfigFactory.parseString(String.join("\n", arguments)).withFallback(ConfigFactory.load()));
-        try (Node node = Node.start(settings, incarnation -> watching())) {
+        try (Node node = Node.start(settings, incarnation -> guardian())) {
             end.await();
         }
         System.exit(0);
     }
 
-    private static Behavior<Void> watching() {
+    private static Behavior<Void> guardian() {
         return Behaviors.setup(context -> {
             context.spawn(
                     MembershipWatcher.create(context.spawn(
                             Behaviors.receiveMessage(view -> {
-                                say(view);
+                                printMembers(view);
                                 return Behaviors.same();
                             }),
                             "views")),
@@ -57,14 +57,14 @@ public final class NodeProcess {
         });
     }
 
-    private static void say(ClusterView view) {
-        List<String> there = new ArrayList<>();
+    private static void printMembers(ClusterView view) {
+        List<String> reachable = new ArrayList<>();
         for (ClusterView.Member member : view.members()) {
             if (member.reachable() && member.status().equals("up")) {
-                there.add(member.node());
+                reachable.add(member.node());
             }
         }
-        there.sort(null);
-        System.out.writeBytes(("sees " + there + "\n").getBytes(StandardCharsets.UTF_8));
+        reachable.sort(null);
+        System.out.writeBytes(("sees " + reachable + "\n").getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -42,7 +42,7 @@ class NodeProcessSystemTest {
         }
     }
 
-    private Node staying(String name, String role, int port, int seed) {
+    private Node startStableNode(String name, String role, int port, int seed) {
         return Node.start(
                 NodeSettings.from(ConfigFactory.parseMap(Map.of(
                                 "steel.node.name",
@@ -77,9 +77,9 @@ class NodeProcessSystemTest {
     }
 
     /** Incarnations of members that are up, by name. */
-    private static Map<String, Long> up(Node seenBy) {
+    private static Map<String, Long> up(Node observer) {
         Map<String, Long> up = new HashMap<>();
-        for (Member member : Cluster.get(seenBy.system()).state().getMembers()) {
+        for (Member member : Cluster.get(observer.system()).state().getMembers()) {
             if (member.status() == MemberStatus.up()) {
                 up.put(
                         NodeSettings.nodeName(member.getRoles(), ""),
@@ -89,12 +89,12 @@ class NodeProcessSystemTest {
         return up;
     }
 
-    private static Map<String, Long> awaitMembers(Node seenBy, int members) {
-        return await(members + " members").atMost(DEADLINE).until(() -> up(seenBy), up -> up.size() == members);
+    private static Map<String, Long> awaitMembers(Node observer, int members) {
+        return await(members + " members").atMost(DEADLINE).until(() -> up(observer), up -> up.size() == members);
     }
 
-    private static void say(String what, long sinceNs) {
-        System.out.printf("%s %.1f s%n", what, (System.nanoTime() - sinceNs) / 1e9);
+    private static void printElapsed(String label, long sinceNs) {
+        System.out.printf("%s %.1f s%n", label, (System.nanoTime() - sinceNs) / 1e9);
     }
 
     private static int freePort() throws IOException {
@@ -104,7 +104,7 @@ class NodeProcessSystemTest {
     }
 
     /** Saturates the machine with twice as many spinning threads as CPUs. */
-    private static void occupy(AtomicBoolean busy) {
+    private static void saturateCpus(AtomicBoolean busy) {
         for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
             Thread thread = new Thread(
                     () -> {
@@ -119,11 +119,11 @@ class NodeProcessSystemTest {
     }
 
     @Test
-    void shouldTakeBackANodeThatRestartsAtOnceAndLoseItAloneWhenItLeavesABusyMachine() throws Exception {
+    void shouldReadmitARestartedNodeAndRemoveOnlyItWhenItLeavesUnderLoad() throws Exception {
         int seed = freePort();
         int port = freePort();
-        try (Node control = staying("control", "control", seed, seed);
-                Node data = staying("data", "data", 0, seed)) {
+        try (Node control = startStableNode("control", "control", seed, seed);
+                Node data = startStableNode("data", "data", 0, seed)) {
             Process first = guest(port, seed);
             Map<String, Long> before = awaitMembers(control, 3);
 
@@ -136,17 +136,17 @@ class NodeProcessSystemTest {
                     .until(
                             () -> up(control),
                             up -> up.size() == 3 && !up.get(GUEST).equals(before.get(GUEST)));
-            say("killed and started again, a member after", killedNs);
+            printElapsed("killed and started again, a member after", killedNs);
             assertThat(after).containsEntry("control", before.get("control")).containsEntry("data", before.get("data"));
 
             AtomicBoolean busy = new AtomicBoolean(true);
-            occupy(busy);
+            saturateCpus(busy);
             try {
-                long leavesNs = System.nanoTime();
+                long leaveStartNs = System.nanoTime();
                 second.destroy();
                 await("it alone is gone").atMost(DEADLINE).until(() -> !up(control)
                         .containsKey(GUEST));
-                say("told to end on a busy machine, gone after", leavesNs);
+                printElapsed("told to end on a busy machine, gone after", leaveStartNs);
                 assertThat(second.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
                         .isTrue();
                 assertThat(second.exitValue()).isZero();

@@ -57,7 +57,7 @@ class NodeSettingsTest {
     }
 
     /** Settings without which a key has no effect. */
-    private Map<String, Object> besides(String key, Map<String, Object> changed) {
+    private Map<String, Object> prerequisites(String key, Map<String, Object> changed) {
         Map<String, Object> values = new LinkedHashMap<>();
         if (key.startsWith("steel.cluster.tls")) {
             changed.forEach((other, value) -> {
@@ -99,9 +99,9 @@ class NodeSettingsTest {
         assertThat(keys).isEqualTo(new TreeSet<>(changed.keySet()));
 
         for (String key : keys) {
-            Map<String, Object> with = besides(key, changed);
+            Map<String, Object> with = prerequisites(key, changed);
             with.put(key, changed.get(key));
-            Map<String, Object> without = besides(key, changed);
+            Map<String, Object> without = prerequisites(key, changed);
             without.put(key, ConfigValueFactory.fromAnyRef(reference.getAnyRef(key)));
             if (key.equals("steel.cluster.tls.key-store") || key.equals("steel.cluster.tls.password-file")) {
                 without.put(
@@ -127,7 +127,7 @@ class NodeSettingsTest {
     }
 
     @Test
-    void shouldAskForAFixedPortWhereOthersJoin() {
+    void shouldRequireAFixedPortOnAControlNodeWithSeeds() {
         Map<String, Object> values = new LinkedHashMap<>();
         values.put("steel.cluster.seed-nodes", List.of("127.0.0.1:7601"));
         values.put("steel.node.roles", List.of("data"));
@@ -145,11 +145,11 @@ class NodeSettingsTest {
 
     /** Nodes often start together, so an early node must not wait long before it retries the cluster. */
     @Test
-    void shouldAskSoonerForAClusterItCannotFound() {
-        assertThat(askAgain("data")).isLessThan(askAgain("control")).isLessThan(Duration.ofSeconds(3));
+    void shouldRetryJoiningSoonerOnNonControlNodes() {
+        assertThat(joinRetryInterval("data")).isLessThan(joinRetryInterval("control")).isLessThan(Duration.ofSeconds(3));
     }
 
-    private static Duration askAgain(String role) {
+    private static Duration joinRetryInterval(String role) {
         Map<String, Object> values = new LinkedHashMap<>();
         values.put("steel.node.roles", List.of(role));
         values.put("steel.node.port", 7600);

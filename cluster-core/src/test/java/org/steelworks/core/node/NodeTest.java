@@ -42,9 +42,9 @@ class NodeTest {
     }
 
     @Test
-    void shouldFormAClusterOfOneAndRenewItsSystemInTheSameProcessWhenPutOut() throws Exception {
+    void shouldFormASingleNodeClusterAndRestartItsSystemWhenDowned() throws Exception {
         BlockingQueue<Seen> views = new LinkedBlockingQueue<>();
-        Node.Life life = incarnation -> Behaviors.setup(context -> {
+        Node.Life guardianFactory = incarnation -> Behaviors.setup(context -> {
             context.spawn(
                     MembershipWatcher.create(context.spawn(
                             Behaviors.receiveMessage(view -> {
@@ -55,7 +55,7 @@ class NodeTest {
                     "membership");
             return Behaviors.empty();
         });
-        try (Node node = Node.start(settings(Map.of("steel.node.name", "alpha")), life)) {
+        try (Node node = Node.start(settings(Map.of("steel.node.name", "alpha")), guardianFactory)) {
             ClusterView view = up(views, 1);
             assertThat(view.members()).hasSize(1);
             assertThat(view.members().get(0).node()).isEqualTo("alpha");
@@ -71,7 +71,7 @@ class NodeTest {
     }
 
     @Test
-    void shouldEndTheStartAtOnceWithTheReasonWhenTheGuardianCannotStart() {
+    void shouldFailFastWhenTheGuardianCannotStart() {
         AtomicInteger starts = new AtomicInteger();
 
         assertThatThrownBy(() -> Node.start(
@@ -123,7 +123,7 @@ class NodeTest {
     }
 
     @Test
-    void shouldKeepASecondNodeOfOneNameOutAndSayWhoHasIt() throws Exception {
+    void shouldRejectADuplicateNodeNameAndReportItsOwner() throws Exception {
         try (Node first = Node.start(settings(Map.of("steel.node.name", "delta")), incarnation -> Behaviors.empty())) {
             String seed = first.system().address().toString().replaceFirst(".*@", "");
             try (Node second = Node.start(
@@ -144,9 +144,9 @@ class NodeTest {
                         .toCompletableFuture()
                         .isDone());
                 await().atMost(Duration.ofSeconds(30)).until(() -> members(first) == 1);
-                long begun = System.nanoTime();
+                long startNs = System.nanoTime();
                 second.close();
-                assertThat(Duration.ofNanos(System.nanoTime() - begun))
+                assertThat(Duration.ofNanos(System.nanoTime() - startNs))
                         .as("its end does not wait for its next try, which is 15 s away")
                         .isLessThan(Duration.ofSeconds(8));
             }
@@ -183,17 +183,17 @@ class NodeTest {
     void shouldFormOneClusterWhereTwoListThemselvesFirst() throws Exception {
         List<Integer> ports = List.of(freePort(), freePort());
         List<CompletableFuture<Node>> starts = new ArrayList<>();
-        for (int own = 0; own < 2; own++) {
-            String name = "first-" + own;
+        for (int index = 0; index < 2; index++) {
+            String name = "first-" + index;
             Map<String, Object> control = Map.of(
                     "steel.node.name",
                     name,
                     "steel.node.dir",
                     folder.resolve(name).toString(),
                     "steel.node.port",
-                    ports.get(own),
+                    ports.get(index),
                     "steel.cluster.seed-nodes",
-                    List.of("127.0.0.1:" + ports.get(own), "127.0.0.1:" + ports.get(1 - own)));
+                    List.of("127.0.0.1:" + ports.get(index), "127.0.0.1:" + ports.get(1 - index)));
             starts.add(CompletableFuture.supplyAsync(
                     () -> Node.start(settings(control), incarnation -> Behaviors.empty()),
                     start -> new Thread(start).start()));
@@ -234,33 +234,33 @@ class NodeTest {
                 Server.createTcpServer("-tcpPort", "0", "-ifNotExists").start();
         // When two nodes lose contact, the cluster's own rule keeps the one with the lower address.
         List<Integer> ports = Stream.of(freePort(), freePort()).sorted().toList();
-        try (Node stays = oneOfThree(database, ports, 0)) {
+        try (Node survivor = oneOfThree(database, ports, 0)) {
             try (Node lost = oneOfThree(database, ports, 1)) {
-                await().atMost(Duration.ofSeconds(60)).until(() -> members(stays) == 2);
-                Cluster.get(stays.system())
+                await().atMost(Duration.ofSeconds(60)).until(() -> members(survivor) == 2);
+                Cluster.get(survivor.system())
                         .manager()
                         .tell(new Down(Cluster.get(lost.system()).selfMember().address()));
             }
 
-            await("one of three is no cluster").atMost(Duration.ofSeconds(60)).until(() -> stays.incarnation() == 2);
+            await("one of three is no cluster").atMost(Duration.ofSeconds(60)).until(() -> survivor.incarnation() == 2);
 
-            try (Node back = oneOfThree(database, ports, 1)) {
-                await().atMost(Duration.ofSeconds(60)).until(() -> members(stays) == 2 && members(back) == 2);
+            try (Node rejoined = oneOfThree(database, ports, 1)) {
+                await().atMost(Duration.ofSeconds(60)).until(() -> members(survivor) == 2 && members(rejoined) == 2);
             }
         } finally {
             database.stop();
         }
     }
 
-    private Node oneOfThree(Server database, List<Integer> ports, int own) {
+    private Node oneOfThree(Server database, List<Integer> ports, int index) {
         return Node.start(
                 settings(Map.of(
                         "steel.node.name",
-                        "eta-" + own,
+                        "eta-" + index,
                         "steel.node.dir",
-                        folder.resolve("eta-" + own).toString(),
+                        folder.resolve("eta-" + index).toString(),
                         "steel.node.port",
-                        ports.get(own),
+                        ports.get(index),
                         "steel.cluster.seed-nodes",
                         List.of("127.0.0.1:" + ports.get(0), "127.0.0.1:" + ports.get(1)),
                         "steel.cluster.control-nodes",
@@ -292,9 +292,9 @@ class NodeTest {
                 assertThat(link.getInputStream().read())
                         .as("first byte of the control link")
                         .isNotNegative();
-                long begun = System.nanoTime();
+                long startNs = System.nanoTime();
                 node.close();
-                assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(20));
+                assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isLessThan(Duration.ofSeconds(20));
             }
         }
     }

@@ -12,20 +12,20 @@ import org.steelworks.core.testkit.Faults;
 
 @Faults(34)
 class ProtocolCheckTest {
-    private static final Config MEMBER = said("check-1", "4.1");
+    private static final Config MEMBER = advertised("check-1", "4.1");
 
     /** Returns the settings that a node sends to its peer during a join. */
-    private static Config said(String node, String protocol) {
+    private static Config advertised(String node, String protocol) {
         return ConfigFactory.parseMap(Map.of("steel.node.name", node, "steel.protocol", protocol));
     }
 
-    private static Config all(Config said) {
-        return said.withFallback(ConfigFactory.parseMap(Map.of("steel.node.dir", "/d")));
+    private static Config all(Config advertised) {
+        return advertised.withFallback(ConfigFactory.parseMap(Map.of("steel.node.dir", "/d")));
     }
 
     @Test
-    void shouldHaveTheNodeThatJoinsRefuseSinceItAloneLearnsBothNumbers() {
-        Config joining = said("check-2", "3.1");
+    void shouldRejectAMismatchOnTheJoiningNode() {
+        Config joining = advertised("check-2", "3.1");
 
         assertThat(new ProtocolCheck().check(joining, MEMBER)).isEqualTo(Valid.getInstance());
         assertThat(JoinRefusals.now())
@@ -42,8 +42,8 @@ class ProtocolCheckTest {
     }
 
     @Test
-    void shouldLetAnotherBuildOfTheSameProtocolInAndKeepOutWhoHasNoNumber() {
-        Config joining = said("check-3", "4.1");
+    void shouldAcceptTheSameProtocolAndRejectAnUnversionedOne() {
+        Config joining = advertised("check-3", "4.1");
 
         assertThat(new ProtocolCheck().check(joining, MEMBER)).isEqualTo(Valid.getInstance());
         assertThat(new ProtocolCheck().check(MEMBER, all(joining))).isEqualTo(Valid.getInstance());

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ProtocolRuleTest {
     @Test
-    void shouldLetInWhoeverSpeaksTheSameAndNameBothNumbersOtherwise() {
+    void shouldAcceptEqualVersionsAndReportBothOnAMismatch() {
         assertThat(ProtocolRule.refusal("3.1", "gpu-2", "3.1", "node-1").english())
                 .isEmpty();
         assertThat(ProtocolRule.refusal("3.1", "gpu-2", "4.1", "node-1").english())

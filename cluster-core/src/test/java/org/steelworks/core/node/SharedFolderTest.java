@@ -14,7 +14,7 @@ class SharedFolderTest {
     Path dir;
 
     @Test
-    void shouldTellTheSameStorageFromAnother() {
+    void shouldDistinguishSharedFromSeparateStorage() {
         String first = SharedFolder.mark(dir.resolve("shared"), 1);
 
         assertThat(SharedFolder.mark(dir.resolve("shared"), 2)).isEqualTo(first);
@@ -22,7 +22,7 @@ class SharedFolderTest {
     }
 
     @Test
-    void shouldSayThatAFolderCannotBeUsed() throws IOException {
+    void shouldReportAnUnusableFolder() throws IOException {
         Path file = Files.writeString(dir.resolve("file"), "");
 
         assertThatThrownBy(() -> SharedFolder.mark(file, 1))

@@ -11,49 +11,49 @@ import org.steelworks.core.spec.ClusterSpec.OtherMachines;
 class ChapterRuleTest {
     private static final Fingerprint TWO = new Fingerprint(Map.of("threads", "2"));
     private static final Fingerprint FOUR = new Fingerprint(Map.of("threads", "4"));
-    private static final long LONG = ChapterRule.UNASKED_NS;
+    private static final long LONG_WAIT_NS = ChapterRule.AUTOMATIC_WAIT_NS;
 
     @Test
-    void shouldNotGoOnWithOtherWorkersUnlessToldTo() {
-        assertThat(ChapterRule.decide(false, OtherMachines.WAIT, 0, List.of(TWO), LONG))
+    void shouldNotSwitchFingerprintUnlessRequested() {
+        assertThat(ChapterRule.decide(false, OtherMachines.WAIT, 0, List.of(TWO), LONG_WAIT_NS))
                 .isInstanceOf(ChapterRule.Stay.class)
                 .extracting(ChapterRule.Decision::reason)
                 .asString()
                 .contains("--new-chapter");
-        assertThat(ChapterRule.decide(true, OtherMachines.CHAPTER, 0, List.of(), LONG))
+        assertThat(ChapterRule.decide(true, OtherMachines.CHAPTER, 0, List.of(), LONG_WAIT_NS))
                 .isInstanceOf(ChapterRule.Stay.class);
     }
 
     @Test
-    void shouldNeverBeginOneForAStrangerAmongItsOwnWorkers() {
+    void shouldNotBeginAChapterWhileAMatchingWorkerExists() {
         for (boolean asked : new boolean[] {true, false}) {
-            assertThat(ChapterRule.decide(asked, OtherMachines.CHAPTER, 1, List.of(TWO, TWO, TWO), LONG))
+            assertThat(ChapterRule.decide(asked, OtherMachines.CHAPTER, 1, List.of(TWO, TWO, TWO), LONG_WAIT_NS))
                     .isInstanceOf(ChapterRule.Stay.class);
         }
     }
 
     @Test
-    void shouldGiveItsOwnWorkersTimeToComeBack() {
-        assertThat(ChapterRule.decide(true, OtherMachines.WAIT, 0, List.of(TWO), ChapterRule.ASKED_NS - 1))
+    void shouldWaitForMatchingWorkersToReturn() {
+        assertThat(ChapterRule.decide(true, OtherMachines.WAIT, 0, List.of(TWO), ChapterRule.REQUESTED_WAIT_NS - 1))
                 .isInstanceOf(ChapterRule.Stay.class);
-        assertThat(ChapterRule.decide(true, OtherMachines.WAIT, 0, List.of(TWO), ChapterRule.ASKED_NS))
+        assertThat(ChapterRule.decide(true, OtherMachines.WAIT, 0, List.of(TWO), ChapterRule.REQUESTED_WAIT_NS))
                 .isInstanceOf(ChapterRule.Begin.class);
-        assertThat(ChapterRule.decide(false, OtherMachines.CHAPTER, 0, List.of(TWO), LONG - 1))
+        assertThat(ChapterRule.decide(false, OtherMachines.CHAPTER, 0, List.of(TWO), LONG_WAIT_NS - 1))
                 .isInstanceOf(ChapterRule.Stay.class)
                 .extracting(ChapterRule.Decision::reason)
                 .asString()
                 .contains("within 60 s");
-        assertThat(ChapterRule.decide(false, OtherMachines.CHAPTER, 0, List.of(TWO), LONG))
+        assertThat(ChapterRule.decide(false, OtherMachines.CHAPTER, 0, List.of(TWO), LONG_WAIT_NS))
                 .isInstanceOf(ChapterRule.Begin.class);
     }
 
     @Test
     void shouldBeginWithTheFingerprintOfMostWorkersOrElseOfTheFirst() {
-        assertThat(begun(List.of(TWO, FOUR, FOUR))).isEqualTo(FOUR);
-        assertThat(begun(List.of(TWO, FOUR, FOUR, TWO))).isEqualTo(TWO);
+        assertThat(chosenFingerprint(List.of(TWO, FOUR, FOUR))).isEqualTo(FOUR);
+        assertThat(chosenFingerprint(List.of(TWO, FOUR, FOUR, TWO))).isEqualTo(TWO);
     }
 
-    private static Fingerprint begun(List<Fingerprint> others) {
-        return ((ChapterRule.Begin) ChapterRule.decide(true, OtherMachines.WAIT, 0, others, LONG)).fingerprint();
+    private static Fingerprint chosenFingerprint(List<Fingerprint> others) {
+        return ((ChapterRule.Begin) ChapterRule.decide(true, OtherMachines.WAIT, 0, others, LONG_WAIT_NS)).fingerprint();
     }
 }

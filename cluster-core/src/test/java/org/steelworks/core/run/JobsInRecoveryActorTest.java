@@ -95,7 +95,7 @@ class JobsInRecoveryActorTest {
         settings = JobSettings.from(root, folder);
         JournalSchema.ensure(settings.database());
         kit = ActorTestKit.create("jobs", settings.pekkoConfig().withFallback(root));
-        begin();
+        startScheduler();
     }
 
     @AfterEach
@@ -103,7 +103,7 @@ class JobsInRecoveryActorTest {
         kit.shutdownTestKit();
     }
 
-    private void begin() {
+    private void startScheduler() {
         scheduler = kit.spawn(JobScheduler.create(
                 settings,
                 new RecipeReader(path -> MODEL),
@@ -183,15 +183,15 @@ class JobsInRecoveryActorTest {
         workers.forEach(worker -> worker.advance(through));
     }
 
-    private void crash(JobId job, boolean refuses) {
+    private void crash(JobId job, boolean failWrites) {
         MemoryPorts.Disk disk = disk(settings.dir().resolve(job.value()));
         synchronized (disk) {
-            disk.recordFailure = refuses ? "the disk refuses" : null;
+            disk.recordFailure = failWrites ? "the disk refuses" : null;
         }
     }
 
     @Test
-    void shouldEndAsTheLastAcceptedChangeSaysAndLeaveOthersAlone(Random random) throws Exception {
+    void shouldFollowTheLastAcceptedCommandWithoutAffectingOtherJobs(Random random) throws Exception {
         for (ScriptedWorker worker = null; workers.size() < 4; workers.add(worker)) {
             worker = new ScriptedWorker(
                     kit,
@@ -209,29 +209,29 @@ class JobsInRecoveryActorTest {
     private void play(int order, Random random) throws Exception {
         JobId other = submit();
         JobId job = submit();
-        List<String> told = new ArrayList<>(List.of("order " + order));
-        Due due = Due.COMPLETE;
+        List<String> trace = new ArrayList<>(List.of("order " + order));
+        Due expected = Due.COMPLETE;
         long step = 0;
         for (int change = 0; change < CHANGES; change++) {
-            int what = random.nextInt(20);
+            int choice = random.nextInt(20);
             crash(job, false);
-            if (what < 4) {
-                int dies = random.nextInt(workers.size());
-                workers.get(dies).die();
-                told.add("worker " + dies + " dies");
-            } else if (what < 6) {
+            if (choice < 4) {
+                int victim = random.nextInt(workers.size());
+                workers.get(victim).die();
+                trace.add("worker " + victim + " dies");
+            } else if (choice < 6) {
                 crash(job, true);
-                told.add("coordinator crashes");
-            } else if (what < 7) {
+                trace.add("coordinator crashes");
+            } else if (choice < 7) {
                 kit.stop(scheduler, DEADLINE);
-                begin();
-                told.add("scheduler starts again");
-            } else if (what < 11) {
-                due = changed(told, ask(replyTo -> new JobScheduler.Stop(job, replyTo)), "stop", Due.STOPPED, due);
-            } else if (what < 16) {
-                due = changed(told, ask(replyTo -> new JobScheduler.Resume(job, replyTo)), "resume", Due.COMPLETE, due);
-            } else if (what < 17) {
-                due = changed(told, ask(replyTo -> new JobScheduler.Delete(job, replyTo)), "delete", Due.GONE, due);
+                startScheduler();
+                trace.add("scheduler starts again");
+            } else if (choice < 11) {
+                expected = changed(trace, ask(replyTo -> new JobScheduler.Stop(job, replyTo)), "stop", Due.STOPPED, expected);
+            } else if (choice < 16) {
+                expected = changed(trace, ask(replyTo -> new JobScheduler.Resume(job, replyTo)), "resume", Due.COMPLETE, expected);
+            } else if (choice < 17) {
+                expected = changed(trace, ask(replyTo -> new JobScheduler.Delete(job, replyTo)), "delete", Due.GONE, expected);
             }
             step = Math.min(LAST - 10, step + random.nextInt(4));
             advance(step);
@@ -239,62 +239,62 @@ class JobsInRecoveryActorTest {
             Thread.sleep(random.nextInt(60));
         }
         crash(job, false);
-        check(told.toString(), due, job, other);
+        check(trace.toString(), expected, job, other);
     }
 
-    private static Due changed(List<String> told, JobAnswer answer, String what, Due then, Due before) {
+    private static Due changed(List<String> trace, JobAnswer answer, String command, Due ifAccepted, Due before) {
         boolean accepted = answer instanceof JobAnswer.Accepted;
-        told.add(what + (accepted ? "" : " (refused)"));
+        trace.add(command + (accepted ? "" : " (refused)"));
         if (!accepted) {
             assertThat(((JobAnswer.Refused) answer).cause())
-                    .as(told.toString())
+                    .as(trace.toString())
                     .isIn(JobAnswer.Cause.WRONG_STATE, JobAnswer.Cause.NOT_FOUND);
         }
-        return accepted ? then : before;
+        return accepted ? ifAccepted : before;
     }
 
-    private void check(String told, Due due, JobId job, JobId other) {
+    private void check(String trace, Due expected, JobId job, JobId other) {
         JobState end =
-                switch (due) {
+                switch (expected) {
                     case COMPLETE -> JobState.SUCCEEDED;
                     case STOPPED -> JobState.STOPPED;
                     case GONE -> null;
                 };
         // Do not advance a job that should stop. If it reached the last step, it could legitimately succeed instead.
-        await(told).atMost(DEADLINE).until(() -> {
-            if (due == Due.COMPLETE) {
+        await(trace).atMost(DEADLINE).until(() -> {
+            if (expected == Due.COMPLETE) {
                 advance(LAST);
             }
             JobState now = state(job);
             return now == null || now.ended();
         });
-        await(told).atMost(DEADLINE).until(() -> {
+        await(trace).atMost(DEADLINE).until(() -> {
             advance(LAST);
             return state(other) == JobState.SUCCEEDED;
         });
-        assertThat(state(job)).as(told).isEqualTo(end);
-        MemoryPorts.Disk mine = disk(settings.dir().resolve(job.value()));
-        MemoryPorts.Disk others = disk(settings.dir().resolve(other.value()));
-        for (MemoryPorts.Disk disk : List.of(mine, others)) {
+        assertThat(state(job)).as(trace).isEqualTo(end);
+        MemoryPorts.Disk jobDisk = disk(settings.dir().resolve(job.value()));
+        MemoryPorts.Disk otherDisk = disk(settings.dir().resolve(other.value()));
+        for (MemoryPorts.Disk disk : List.of(jobDisk, otherDisk)) {
             synchronized (disk) {
-                assertThat(disk.writers).as(told).isZero();
-                assertThat(disk.mostWriters).as(told).isLessThanOrEqualTo(1);
+                assertThat(disk.writers).as(trace).isZero();
+                assertThat(disk.peakWriters).as(trace).isLessThanOrEqualTo(1);
                 assertThat(disk.ledger.keySet())
-                        .as(told)
+                        .as(trace)
                         .containsExactlyElementsOf(LongStream.rangeClosed(1, disk.ledger.size())
                                 .boxed()
                                 .toList());
             }
         }
-        synchronized (others) {
-            assertThat(others.ledger).as(told).hasSize(LAST);
-            assertThat(others.checkpoints).as(told).contains((long) LAST);
+        synchronized (otherDisk) {
+            assertThat(otherDisk.ledger).as(trace).hasSize(LAST);
+            assertThat(otherDisk.checkpoints).as(trace).contains((long) LAST);
         }
-        if (due == Due.COMPLETE) {
-            assertThat(mine.ledger).as(told).hasSize(LAST);
+        if (expected == Due.COMPLETE) {
+            assertThat(jobDisk.ledger).as(trace).hasSize(LAST);
         }
         kit.stop(scheduler, DEADLINE);
-        begin();
-        assertThat(state(job)).as("after a restart: " + told).isEqualTo(end);
+        startScheduler();
+        assertThat(state(job)).as("after a restart: " + trace).isEqualTo(end);
     }
 }

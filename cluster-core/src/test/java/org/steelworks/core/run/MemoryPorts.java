@@ -46,14 +46,14 @@ final class MemoryPorts implements RunPorts {
         /** The number of coordinators that currently have the disk open. */
         int writers;
 
-        int mostWriters;
+        int peakWriters;
     }
 
     private final Disk disk;
     private final Map<Long, Set<Integer>> parts = new HashMap<>();
     private GenerationPlan plan;
     private boolean open;
-    private long complete = -1;
+    private long completeStep = -1;
 
     MemoryPorts(Disk disk) {
         this.disk = disk;
@@ -67,7 +67,7 @@ final class MemoryPorts implements RunPorts {
             }
             open = true;
             disk.writers++;
-            disk.mostWriters = Math.max(disk.mostWriters, disk.writers);
+            disk.peakWriters = Math.max(disk.peakWriters, disk.writers);
             long published = disk.checkpoints.stream().mapToLong(s -> s).max().orElse(0);
             return CompletableFuture.completedFuture(new History(
                     disk.ledger.isEmpty() ? 0 : disk.ledger.lastKey(),
@@ -155,22 +155,22 @@ final class MemoryPorts implements RunPorts {
     }
 
     @Override
-    public CompletionStage<Chapter> beginChapter(Chapter present, Fingerprint fingerprint) {
+    public CompletionStage<Chapter> beginChapter(Chapter current, Fingerprint fingerprint) {
         synchronized (disk) {
             long newest = disk.checkpoints.stream().mapToLong(s -> s).max().orElse(0);
             disk.ledger.tailMap(newest, false).clear();
-            disk.chapter = present.next(newest, fingerprint);
+            disk.chapter = current.next(newest, fingerprint);
             return CompletableFuture.completedFuture(disk.chapter);
         }
     }
 
     @Override
-    public CompletionStage<Chapter> distrust(Chapter present, long trusted, String why) {
+    public CompletionStage<Chapter> rollBack(Chapter current, long trusted, String reason) {
         synchronized (disk) {
             disk.checkpoints.removeIf(step -> step > trusted);
             long newest = disk.checkpoints.stream().mapToLong(s -> s).max().orElse(0);
             disk.ledger.tailMap(newest, false).clear();
-            disk.chapter = new Chapter(present.number() + 1, newest, present.fingerprint(), why);
+            disk.chapter = new Chapter(current.number() + 1, newest, current.fingerprint(), reason);
             return CompletableFuture.completedFuture(disk.chapter);
         }
     }
@@ -188,7 +188,7 @@ final class MemoryPorts implements RunPorts {
         Set<Integer> all = parts.computeIfAbsent(saved.step(), s -> new HashSet<>());
         saved.buckets().forEach(bucket -> all.add(bucket.bucket()));
         if (all.size() == plan.generation().buckets()) {
-            complete = saved.step();
+            completeStep = saved.step();
             publish();
         }
     }
@@ -196,13 +196,13 @@ final class MemoryPorts implements RunPorts {
     /** Publishes a complete checkpoint once its step is in the ledger. */
     private void publish() {
         synchronized (disk) {
-            if (complete < 0 || (disk.ledger.isEmpty() ? 0 : disk.ledger.lastKey()) < complete) {
+            if (completeStep < 0 || (disk.ledger.isEmpty() ? 0 : disk.ledger.lastKey()) < completeStep) {
                 return;
             }
-            disk.checkpoints.add(complete);
+            disk.checkpoints.add(completeStep);
         }
-        disk.host.published(complete);
-        complete = -1;
+        disk.host.published(completeStep);
+        completeStep = -1;
     }
 
     @Override

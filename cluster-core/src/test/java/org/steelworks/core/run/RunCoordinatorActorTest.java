@@ -165,16 +165,16 @@ class RunCoordinatorActorTest {
         await().atMost(DEADLINE).until(() -> read(() -> !disk.ledger.isEmpty() && disk.ledger.lastKey() == step));
     }
 
-    private RunUpdate rollback() {
+    private RunUpdate awaitRollback() {
         return parent.fishForMessage(
                         DEADLINE,
-                        update -> update instanceof RunUpdate.Continues back && back.lostSteps() > 0
+                        update -> update instanceof RunUpdate.Continues continues && continues.lostSteps() > 0
                                 ? FishingOutcomes.complete()
                                 : FishingOutcomes.continueAndIgnore())
                 .get(0);
     }
 
-    private RunUpdate end() {
+    private RunUpdate awaitEnd() {
         return parent.fishForMessage(
                         DEADLINE,
                         update -> update instanceof RunUpdate.Finished
@@ -200,7 +200,7 @@ class RunCoordinatorActorTest {
         awaitRecorded(3);
         advance(LAST);
 
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(read(() -> List.copyOf(disk.ledger.keySet()))).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
         assertThat(read(() -> disk.checkpoints)).containsExactly(LAST);
         List<Digest128> parts = new ArrayList<>();
@@ -209,14 +209,14 @@ class RunCoordinatorActorTest {
         }
         assertThat(read(() -> disk.ledger.get(LAST).weightsDigest())).isEqualTo(Digest128.combine(parts));
         await().atMost(DEADLINE)
-                .until(() -> workers.stream().allMatch(w -> w.heard.toString().contains("release")));
+                .until(() -> workers.stream().allMatch(w -> w.eventLog.toString().contains("release")));
         synchronized (served) {
             assertThat(served).hasSize(1);
         }
     }
 
     @Test
-    void shouldGoOnWithTheSurvivorAndTakeTheRestartedWorkerBack() {
+    void shouldContinueWithTheSurvivorAndReadmitTheRestartedWorker() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -236,16 +236,16 @@ class RunCoordinatorActorTest {
                 .contains(RunNotice.Type.LOST);
 
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(read(() -> disk.ledger.size())).isEqualTo((int) LAST);
     }
 
     @Test
-    void shouldKeepAWorkerOutForItsLinksOnlyWhereAStepWasLate() {
+    void shouldExcludeAnUnreachableWorkerOnlyIfAStepWasLate() {
         launch(2, 1);
         worker(FINGERPRINT);
         ScriptedWorker slow = worker(FINGERPRINT);
-        slow.unreached = "nothing arrives";
+        slow.linkFailure = "nothing arrives";
         awaitRunning(1);
 
         coordinator.tell(new RunCoordinator.DataWait());
@@ -254,11 +254,11 @@ class RunCoordinatorActorTest {
         slow.complain();
         assertThat(awaitRunning(3).members())
                 .containsExactly(new Member(workers.get(0).id(), 1));
-        await().atMost(DEADLINE).until(() -> slow.heard.contains("release: nothing arrives"));
+        await().atMost(DEADLINE).until(() -> slow.eventLog.contains("release: nothing arrives"));
     }
 
     @Test
-    void shouldTakeAddedDataInBetweenTwoSteps() {
+    void shouldAddDataBetweenTwoSteps() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -296,7 +296,7 @@ class RunCoordinatorActorTest {
                         .toList()))
                 .containsExactly("data_added: blocks more", "data_mixed: other weights");
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
     }
 
     @Test
@@ -315,14 +315,14 @@ class RunCoordinatorActorTest {
         awaitRunning(1);
         advance(7);
         awaitRecorded(6);
-        assertThat(workers.get(0).heard).containsExactly("enter 1 from 0");
+        assertThat(workers.get(0).eventLog).containsExactly("enter 1 from 0");
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(status().generation()).isEqualTo(1);
     }
 
     @Test
-    void shouldLetItsWorkersGoOnWithBlocksOfAnotherNodeAfterItsOwnWasLost() {
+    void shouldContinueWithANewFeedAfterTheCoordinatorNodeIsLost() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -338,14 +338,14 @@ class RunCoordinatorActorTest {
         GenerationPlan plan = read(() -> disk.generations.get(disk.generations.size() - 1));
         assertThat(plan.base().step()).as("no step is lost").isEqualTo(4);
         assertThat(plan.base().source()).isEqualTo(Base.Source.MEMBERS);
-        assertThat(workers.get(0).heard).containsExactly("enter 1 from 0", "enter 2 from 4");
+        assertThat(workers.get(0).eventLog).containsExactly("enter 1 from 0", "enter 2 from 4");
         assertThat(workers.get(0).feed).isEqualTo(new Endpoint("m", 77, ""));
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
     }
 
     @Test
-    void shouldTellItsMembersOfAnotherFeedWithAGeneration() {
+    void shouldAnnounceAMovedFeedWithANewGeneration() {
         feedReason = "blocks come from data-1";
         launch(2, 1);
         worker(FINGERPRINT);
@@ -371,11 +371,11 @@ class RunCoordinatorActorTest {
                         .toList()))
                 .containsExactly("blocks come from data-1", "data-1 does not answer; blocks come from data-2 now");
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
     }
 
     @Test
-    void shouldNumberGenerationsOnAfterACrashInWhichAllWorkersWereLostToo() {
+    void shouldContinueGenerationNumbersAfterLosingCoordinatorAndWorkers() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -388,12 +388,12 @@ class RunCoordinatorActorTest {
         launch(2, 2);
 
         await().atMost(DEADLINE).until(() -> status().members().size() == 2 && status().generation() > 1);
-        assertThat(rollback()).isEqualTo(new RunUpdate.Continues(0, 3));
+        assertThat(awaitRollback()).isEqualTo(new RunUpdate.Continues(0, 3));
         assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.ROLLBACK);
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
-        assertThat(workers.get(0).heard).contains("enter 2 from 0");
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(workers.get(0).eventLog).contains("enter 2 from 0");
     }
 
     @Test
@@ -402,11 +402,11 @@ class RunCoordinatorActorTest {
         launch(2, 1);
         worker(FINGERPRINT);
         await().atMost(DEADLINE).until(() -> status().claimed() == 1);
-        ScriptedWorker stranger = worker(new Fingerprint(Map.of("library", "2.7.1", "threads", "2")));
+        ScriptedWorker mismatched = worker(new Fingerprint(Map.of("library", "2.7.1", "threads", "2")));
 
-        await().atMost(DEADLINE).until(() -> !stranger.heard.isEmpty());
+        await().atMost(DEADLINE).until(() -> !mismatched.eventLog.isEmpty());
 
-        assertThat(stranger.heard.get(0))
+        assertThat(mismatched.eventLog.get(0))
                 .startsWith("release")
                 .contains("'threads'")
                 .contains("'2'")
@@ -418,7 +418,7 @@ class RunCoordinatorActorTest {
     }
 
     @Test
-    void shouldGoOnWithOtherWorkersInANewChapterWhereThatIsAskedFor() {
+    void shouldResumeWithAnotherFingerprintIfANewChapterIsRequested() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -426,7 +426,7 @@ class RunCoordinatorActorTest {
         advance(4);
         awaitRecorded(3);
         coordinator.tell(new RunCoordinator.Asked(new RunCommand.Stop()));
-        assertThat(end()).isEqualTo(new RunUpdate.Stopped(4));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
         kit.stop(coordinator, DEADLINE);
         workers.forEach(worker -> worker.leave(kit));
 
@@ -440,7 +440,7 @@ class RunCoordinatorActorTest {
         ScriptedWorker first = worker(other);
         ScriptedWorker second = worker(other);
 
-        await().atMost(DEADLINE).until(() -> first.heard.toString().contains("enter 3 from 4"));
+        await().atMost(DEADLINE).until(() -> first.eventLog.toString().contains("enter 3 from 4"));
         Chapter chapter = new Chapter(2, 4, other, "threads was 1, now 2");
         assertThat(read(() -> disk.chapter)).isEqualTo(chapter);
         assertThat(read(() -> disk.events.stream()
@@ -456,12 +456,12 @@ class RunCoordinatorActorTest {
         second.die();
         launch(2, 3);
 
-        await().atMost(DEADLINE).until(() -> first.heard.toString().contains("enter 4 from 4"));
+        await().atMost(DEADLINE).until(() -> first.eventLog.toString().contains("enter 4 from 4"));
         ScriptedWorker old = worker(FINGERPRINT);
         coordinator.tell(new RunCoordinator.Asked(new RunCommand.Scale(3)));
-        await().atMost(DEADLINE).until(() -> old.heard.toString().contains("'threads' is '1', the run has '2'"));
+        await().atMost(DEADLINE).until(() -> old.eventLog.toString().contains("'threads' is '1', the run has '2'"));
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
     }
 
     @Test
@@ -483,21 +483,21 @@ class RunCoordinatorActorTest {
                         s -> s.phase() == CoordinatorMachine.Phase.RUNNING
                                 && s.generation() >= 2
                                 && s.members().size() == 2);
-        String why = workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 after"
+        String reason = workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 after"
                 + " step 4: the memory of one of them was corrupted after step 3";
-        assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, why));
+        assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, reason));
         assertThat(read(() -> disk.generations.get(disk.generations.size() - 1)).base())
                 .isEqualTo(Base.initial());
         assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.DIFFERS, RunNotice.Type.CHAPTER, RunNotice.Type.ROLLBACK);
-        assertThat(rollback()).isEqualTo(new RunUpdate.Continues(0, 3));
+        assertThat(awaitRollback()).isEqualTo(new RunUpdate.Continues(0, 3));
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(read(() -> List.copyOf(disk.ledger.keySet()))).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
     }
 
     @Test
-    void shouldBeginAChapterWhereNothingSaysWhatComputedTheStepsOfItsFolder() {
+    void shouldBeginAChapterIfRecordedStepsHaveNoFingerprint() {
         synchronized (disk) {
             disk.ledger.put(1L, ScriptedWorker.decision(1));
         }
@@ -517,7 +517,7 @@ class RunCoordinatorActorTest {
     }
 
     @Test
-    void shouldFailTheRunWhenAStepDoesNotRepeatTheLedger() {
+    void shouldFailTheRunWhenAReplayedStepDiffersFromTheLedger() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -528,13 +528,13 @@ class RunCoordinatorActorTest {
 
         advance(4);
 
-        assertThat(end()).isEqualTo(new RunUpdate.Failed(0, "step 3 does not repeat the ledger"));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Failed(0, "step 3 does not repeat the ledger"));
         await().atMost(DEADLINE)
-                .until(() -> workers.stream().allMatch(w -> w.heard.toString().contains("release")));
+                .until(() -> workers.stream().allMatch(w -> w.eventLog.toString().contains("release")));
     }
 
     @Test
-    void shouldStopWithACheckpointAndGoOnInANextLife() {
+    void shouldStopWithACheckpointAndResume() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -543,20 +543,20 @@ class RunCoordinatorActorTest {
         awaitRecorded(3);
 
         coordinator.tell(new RunCoordinator.Asked(new RunCommand.Stop()));
-        assertThat(end()).isEqualTo(new RunUpdate.Stopped(4));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
         assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
         kit.stop(coordinator, DEADLINE);
 
         launch(2, 1);
         await().atMost(DEADLINE).until(() -> status().members().size() == 2);
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(read(() -> disk.generations.get(disk.generations.size() - 1).lastStep()))
                 .isEqualTo(LAST);
     }
 
     @Test
-    void shouldSaveWhenItsNodeEndsAndTrainOnInTheNextLife() {
+    void shouldSaveOnNodeShutdownAndResumeAfterRestart() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -565,7 +565,7 @@ class RunCoordinatorActorTest {
         awaitRecorded(3);
 
         coordinator.tell(new RunCoordinator.Asked(new RunCommand.Suspend()));
-        assertThat(end()).isEqualTo(new RunUpdate.Stopped(4));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
         assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
         kit.stop(coordinator, DEADLINE);
         workers.forEach(ScriptedWorker::die);
@@ -573,7 +573,7 @@ class RunCoordinatorActorTest {
         launch(2, 2);
         await().atMost(DEADLINE).until(() -> status().members().size() == 2);
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
     }
 
     @Test
@@ -598,7 +598,7 @@ class RunCoordinatorActorTest {
     }
 
     @Test
-    void shouldRollBackAfterShardDamageWhenNothingSaysItsFingerprint() {
+    void shouldRollBackAfterShardDamageWhenTheFingerprintIsUnknown() {
         synchronized (disk) {
             disk.doubt = new Doubt(0, Reason.plain("a.bin is damaged"), List.of());
         }
@@ -622,12 +622,12 @@ class RunCoordinatorActorTest {
             feedFailed.accept("shards/a.bin was removed");
         }
 
-        assertThat(end()).isEqualTo(new RunUpdate.Failed(4, ReasonCode.FEED_FAILED.of("shards/a.bin was removed")));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Failed(4, ReasonCode.FEED_FAILED.of("shards/a.bin was removed")));
         assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
     }
 
     @Test
-    void shouldSayThatCheckpointsDoNotGetOntoTheDiskUntilTheyDo() {
+    void shouldReportCheckpointFailuresUntilASaveSucceeds() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -659,13 +659,13 @@ class RunCoordinatorActorTest {
         workers.get(1).die();
         await().atMost(DEADLINE).until(() -> read(() -> disk.flushes > 0));
         assertThat(status().phase()).isEqualTo(CoordinatorMachine.Phase.JOURNALING);
-        assertThat(workers.get(0).heard).doesNotContain("enter 2 from 4");
+        assertThat(workers.get(0).eventLog).doesNotContain("enter 2 from 4");
 
         synchronized (disk) {
             disk.hold = false;
             disk.held.forEach(Runnable::run);
         }
-        await().atMost(DEADLINE).until(() -> workers.get(0).heard.contains("enter 2 from 4"));
+        await().atMost(DEADLINE).until(() -> workers.get(0).eventLog.contains("enter 2 from 4"));
     }
 
     @Test
@@ -698,19 +698,19 @@ class RunCoordinatorActorTest {
         worker(FINGERPRINT);
         awaitRunning(1);
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
         kit.stop(coordinator, DEADLINE);
 
         launch(2, 4);
-        assertThat(((RunUpdate.Failed) end()).reason()).contains("fencing number 5");
+        assertThat(((RunUpdate.Failed) awaitEnd()).reason()).contains("fencing number 5");
         kit.stop(coordinator, DEADLINE);
 
         launch(2, 6);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
     }
 
     @Test
-    void shouldEndSoThatItsParentStartsItAgainWhenFilesFail() {
+    void shouldTerminateForARestartWhenStorageFails() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -728,8 +728,8 @@ class RunCoordinatorActorTest {
         launch(2, 1);
         awaitRunning(1);
         advance(LAST);
-        assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
-        assertThat(workers.get(0).heard).containsExactly("enter 1 from 0", "release: the last step is done");
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(workers.get(0).eventLog).containsExactly("enter 1 from 0", "release: the last step is done");
     }
 
     @Test
@@ -739,7 +739,7 @@ class RunCoordinatorActorTest {
 
         run.tell(new RunCommand.Stop());
 
-        assertThat(end()).isEqualTo(new RunUpdate.Stopped(0));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(0));
     }
 
     @Test
@@ -754,13 +754,13 @@ class RunCoordinatorActorTest {
             feedFailed.accept("shards/a.bin was changed while it was in use");
         }
 
-        assertThat(end())
+        assertThat(awaitEnd())
                 .isEqualTo(new RunUpdate.Failed(
                         0, ReasonCode.FEED_FAILED.of("shards/a.bin was changed while it was in use")));
     }
 
     @Test
-    void shouldSayWhyNoStepComes() {
+    void shouldReportWhyTheRunIsWaiting() {
         launch(2, 1);
         worker(FINGERPRINT);
 
@@ -788,6 +788,6 @@ class RunCoordinatorActorTest {
         disk.openFailure = "the folder is locked";
         launch(2, 1);
 
-        assertThat(((RunUpdate.Failed) end()).reason()).contains("run-1").contains("the folder is locked");
+        assertThat(((RunUpdate.Failed) awaitEnd()).reason()).contains("run-1").contains("the folder is locked");
     }
 }

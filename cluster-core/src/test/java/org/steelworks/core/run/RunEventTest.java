@@ -71,10 +71,10 @@ class RunEventTest {
 
     @ParameterizedTest
     @MethodSource("events")
-    void shouldBringEventsBack(RunEvent event) {
-        Object back = kit.serializationTestKit().verifySerialization(event, false);
+    void shouldRoundTripEvents(RunEvent event) {
+        Object deserialized = kit.serializationTestKit().verifySerialization(event, false);
 
-        assertThat(back).usingRecursiveComparison().isEqualTo(event);
+        assertThat(deserialized).usingRecursiveComparison().isEqualTo(event);
     }
 
     @Test
@@ -84,7 +84,7 @@ class RunEventTest {
     }
 
     @Test
-    void shouldKeepWhatANewerSchedulerWroteFromAnOlderOne() {
+    void shouldIgnoreEventsWithAnOlderFence() {
         RunState state = RunState.empty()
                 .apply(new RunEvent.Started(2, 0))
                 .apply(new RunEvent.GenerationFormed(2, plan(1), null))
@@ -96,7 +96,7 @@ class RunEventTest {
     }
 
     @Test
-    void shouldForgetAStopInTheNextLifeOnly() {
+    void shouldClearAStopRequestOnlyOnResume() {
         RunState stopping = RunState.empty().apply(new RunEvent.Started(1, 0)).apply(new RunEvent.StopRequested(1));
         assertThat(stopping.apply(new RunEvent.Started(1, 0)).stopRequested()).isTrue();
 

@@ -67,13 +67,13 @@ final class ScriptedWorker {
     private long enteredIn;
     volatile Endpoint feed;
     /** The link failure to report when stopped, or null. */
-    volatile String unreached;
+    volatile String linkFailure;
 
     private long advanceTo;
     private long beats;
     private final TreeMap<Long, Decision> unrecorded = new TreeMap<>();
 
-    final List<String> heard = java.util.Collections.synchronizedList(new ArrayList<>());
+    final List<String> eventLog = java.util.Collections.synchronizedList(new ArrayList<>());
 
     ScriptedWorker(ActorTestKit kit, int slot, Fingerprint fingerprint, int buckets) {
         this.id = new WorkerId("node", slot);
@@ -130,7 +130,7 @@ final class ScriptedWorker {
     private Behavior<Object> behavior() {
         return Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Beat(), Duration.ofMillis(250));
-            return answers();
+            return handlers();
         });
     }
 
@@ -143,7 +143,7 @@ final class ScriptedWorker {
         return Behaviors.same();
     }
 
-    private Behavior<Object> answers() {
+    private Behavior<Object> handlers() {
         return Behaviors.setup(context -> Behaviors.receive(Object.class)
                 .onMessage(Beat.class, this::onBeat)
                 .onMessage(SlotProtocol.Claim.class, claim -> onClaim(context, claim))
@@ -197,9 +197,9 @@ final class ScriptedWorker {
     }
 
     private void offer() {
-        long in = plan == null ? 0 : plan.generation().number();
+        long currentGeneration = plan == null ? 0 : plan.generation().number();
         tell(new WorkerProtocol.Offered(
-                setup.run(), member(), fingerprint, new Endpoint("m", 1 + id.slot(), ""), in, 1e9));
+                setup.run(), member(), fingerprint, new Endpoint("m", 1 + id.slot(), ""), currentGeneration, 1e9));
     }
 
     private void tell(WorkerProtocol.FromWorker message) {
@@ -209,7 +209,7 @@ final class ScriptedWorker {
     }
 
     private Behavior<Object> onDie() {
-        heard.add("die");
+        eventLog.add("die");
         Member dead = member();
         incarnation++;
         plan = null;
@@ -224,7 +224,7 @@ final class ScriptedWorker {
     }
 
     private Behavior<Object> onRelease(SlotProtocol.Release release) {
-        heard.add("release: " + release.reason());
+        eventLog.add("release: " + release.reason());
         if (setup == null || !setup.run().equals(release.run())) {
             return Behaviors.same();
         }
@@ -239,8 +239,8 @@ final class ScriptedWorker {
             return Behaviors.same();
         }
         if (deliver.message() instanceof WorkerProtocol.Stop stop) {
-            if (unreached != null && plan != null && plan.generation().number() <= stop.number()) {
-                tell(new WorkerProtocol.Unreached(setup.run(), member(), Reason.plain(unreached)));
+            if (linkFailure != null && plan != null && plan.generation().number() <= stop.number()) {
+                tell(new WorkerProtocol.Unreached(setup.run(), member(), Reason.plain(linkFailure)));
             }
             tell(new WorkerProtocol.Stopped(setup.run(), member(), stop.number(), report()));
             if (plan != null && plan.generation().number() <= stop.number()) {
@@ -277,7 +277,7 @@ final class ScriptedWorker {
         if (plan == null) {
             plan = enter.plan();
             feed = enter.feed();
-            heard.add("enter " + plan.generation().number() + " from "
+            eventLog.add("enter " + plan.generation().number() + " from "
                     + plan.base().step());
             decided = plan.base().step();
             decidedIn = plan.decidedIn();
@@ -326,17 +326,17 @@ final class ScriptedWorker {
     }
 
     private void finish(long number) {
-        List<Integer> mine = new ArrayList<>();
+        List<Integer> primaryBuckets = new ArrayList<>();
         List<Digest128> digests = new ArrayList<>();
         int index = plan.generation().indexOf(member());
         for (int bucket = 0; bucket < buckets; bucket++) {
             if (plan.generation().primary(bucket) == index) {
-                mine.add(bucket);
+                primaryBuckets.add(bucket);
                 digests.add(new Digest128(bucket, decided));
             }
         }
         StableStep last = decidedIn == 0 ? null : new StableStep(decision(decided), 1_000_000, 0);
-        notice(new StepNotice.Finished(number, decided, last, mine, digests, ValidationLosses.NONE));
+        notice(new StepNotice.Finished(number, decided, last, primaryBuckets, digests, ValidationLosses.NONE));
         tell(new WorkerProtocol.Saved(
                 setup.run(),
                 member(),
@@ -345,6 +345,6 @@ final class ScriptedWorker {
                 decided,
                 "buckets-" + id.slot() + ".safetensors",
                 1,
-                mine.stream().map(b -> new SavedBucket(b, List.of(), List.of())).toList()));
+                primaryBuckets.stream().map(b -> new SavedBucket(b, List.of(), List.of())).toList()));
     }
 }

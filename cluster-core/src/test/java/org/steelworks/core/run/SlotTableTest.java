@@ -17,7 +17,7 @@ import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
 
 class SlotTableTest {
-    private static final long S = 1_000_000_000L;
+    private static final long SECOND = 1_000_000_000L;
     private static final Endpoint ENDPOINT = new Endpoint("machine-1", 1, "10.0.0.1:40100");
 
     private static ActorTestKit kit;
@@ -42,7 +42,7 @@ class SlotTableTest {
 
     @BeforeEach
     void list() {
-        assertThat(slots.listed(Set.of(a, b, c))).isEmpty();
+        assertThat(slots.updateSlots(Set.of(a, b, c))).isEmpty();
     }
 
     private static WorkerId worker(int slot) {
@@ -53,108 +53,108 @@ class SlotTableTest {
         return new Member(worker(slot), 7);
     }
 
-    private void serves(ActorRef<ToSlot> ref, int slot, long nowNs) {
+    private void occupy(ActorRef<ToSlot> ref, int slot, long nowNs) {
         assertThat(slots.claimed(ref, worker(slot), nowNs)).isTrue();
-        slots.lives(ref, member(slot), ENDPOINT, 1e9);
+        slots.setMember(ref, member(slot), ENDPOINT, 1e9);
     }
 
     @Test
     void shouldClaimNoMoreThanGrantedAndAskAgainUntilItIsAnswered() {
         assertThat(slots.toClaim(2, 0)).containsExactly(a, b);
-        assertThat(slots.toClaim(2, 4 * S / 10)).isEmpty();
-        assertThat(slots.toClaim(2, 5 * S / 10)).as("half a second later").containsExactly(a, b);
-        serves(a, 0, S);
-        assertThat(slots.toClaim(2, 2 * S)).containsExactly(b);
-        assertThat(slots.toClaim(2, 5 * S)).as("b said nothing for 5 s").containsExactly(c);
-        serves(c, 2, 6 * S);
-        assertThat(slots.toClaim(2, 11 * S)).isEmpty();
-        assertThat(slots.toClaim(3, 11 * S)).as("b has rested").containsExactly(b);
+        assertThat(slots.toClaim(2, 4 * SECOND / 10)).isEmpty();
+        assertThat(slots.toClaim(2, 5 * SECOND / 10)).as("half a second later").containsExactly(a, b);
+        occupy(a, 0, SECOND);
+        assertThat(slots.toClaim(2, 2 * SECOND)).containsExactly(b);
+        assertThat(slots.toClaim(2, 5 * SECOND)).as("b said nothing for 5 s").containsExactly(c);
+        occupy(c, 2, 6 * SECOND);
+        assertThat(slots.toClaim(2, 11 * SECOND)).isEmpty();
+        assertThat(slots.toClaim(3, 11 * SECOND)).as("b has rested").containsExactly(b);
     }
 
     @Test
-    void shouldLetASpareGoRatherThanAWorkerWhoseStateIsNeeded() {
+    void shouldReleaseASpareRatherThanAWorkerWhoseStateIsNeeded() {
         slots.toClaim(3, 0);
-        serves(a, 0, 0);
-        serves(b, 1, 0);
-        serves(c, 2, 0);
-        assertThat(slots.surplus(2, Set.of(worker(0), worker(2)), S)).containsExactly(b);
+        occupy(a, 0, 0);
+        occupy(b, 1, 0);
+        occupy(c, 2, 0);
+        assertThat(slots.surplus(2, Set.of(worker(0), worker(2)), SECOND)).containsExactly(b);
 
-        slots.exited(member(2), S);
+        slots.exited(member(2), SECOND);
 
-        assertThat(slots.surplus(2, Set.of(), 60 * S)).containsExactly(c);
-        assertThat(slots.surplus(2, Set.of(worker(0), worker(2)), 60 * S)).isEmpty();
+        assertThat(slots.surplus(2, Set.of(), 60 * SECOND)).containsExactly(c);
+        assertThat(slots.surplus(2, Set.of(worker(0), worker(2)), 60 * SECOND)).isEmpty();
     }
 
     @Test
     void shouldTakeASpareForASlotWhoseProcessStaysAway() {
         slots.toClaim(1, 0);
-        serves(a, 0, S);
-        slots.exited(member(0), 20 * S);
+        occupy(a, 0, SECOND);
+        slots.exited(member(0), 20 * SECOND);
 
-        assertThat(slots.toClaim(1, 29 * S)).isEmpty();
-        assertThat(slots.toClaim(1, 30 * S)).containsExactly(b);
-        serves(b, 1, 31 * S);
-        assertThat(slots.surplus(1, Set.of(), 31 * S))
+        assertThat(slots.toClaim(1, 29 * SECOND)).isEmpty();
+        assertThat(slots.toClaim(1, 30 * SECOND)).containsExactly(b);
+        occupy(b, 1, 31 * SECOND);
+        assertThat(slots.surplus(1, Set.of(), 31 * SECOND))
                 .as("let go once the spare is there")
                 .containsExactly(a);
     }
 
     @Test
-    void shouldLetTheEmptyAndThenTheLastSlotsGo() {
+    void shouldReleaseEmptySlotsFirstAndThenTheLastOnes() {
         slots.toClaim(3, 0);
-        serves(c, 2, S);
-        serves(a, 0, S);
-        assertThat(slots.claimed(b, worker(1), S)).isTrue();
+        occupy(c, 2, SECOND);
+        occupy(a, 0, SECOND);
+        assertThat(slots.claimed(b, worker(1), SECOND)).isTrue();
 
-        assertThat(slots.surplus(3, Set.of(), 2 * S)).isEmpty();
-        assertThat(slots.surplus(2, Set.of(), 2 * S)).containsExactly(b);
-        assertThat(slots.surplus(1, Set.of(), 2 * S)).containsExactly(c, b);
+        assertThat(slots.surplus(3, Set.of(), 2 * SECOND)).isEmpty();
+        assertThat(slots.surplus(2, Set.of(), 2 * SECOND)).containsExactly(b);
+        assertThat(slots.surplus(1, Set.of(), 2 * SECOND)).containsExactly(c, b);
     }
 
     @Test
     void shouldNameTheMembersOfSlotsThatAreGone() {
         slots.toClaim(3, 0);
-        serves(b, 1, S);
-        serves(a, 0, S);
+        occupy(b, 1, SECOND);
+        occupy(a, 0, SECOND);
 
-        assertThat(slots.listed(Set.of(c))).containsExactly(member(0), member(1));
-        assertThat(slots.claimed(a, worker(0), 2 * S)).as("not listed any more").isFalse();
+        assertThat(slots.updateSlots(Set.of(c))).containsExactly(member(0), member(1));
+        assertThat(slots.claimed(a, worker(0), 2 * SECOND)).as("not listed any more").isFalse();
         assertThat(slots.slotOf(member(0))).isNull();
     }
 
     @Test
-    void shouldSayWhatTheRunWaitsFor() {
+    void shouldReportWhatTheRunWaitsFor() {
         slots.toClaim(3, 0);
-        serves(a, 0, S);
-        slots.claimed(b, worker(1), S);
-        slots.refused(b, Reason.plain("another libtorch"), S);
+        occupy(a, 0, SECOND);
+        slots.claimed(b, worker(1), SECOND);
+        slots.refused(b, Reason.plain("another libtorch"), SECOND);
 
         assertThat(slots.allRefused().english()).isEmpty();
         assertThat(slots.waitingFor(2))
                 .hasToString(
                         "the run waits for workers: 1 of the cluster's 3 slots are ready, it needs 2; the worker was refused: "
                                 + worker(1) + ": another libtorch");
-        slots.listed(Set.of(b));
+        slots.updateSlots(Set.of(b));
         assertThat(slots.allRefused()).hasToString(worker(1) + ": another libtorch");
-        assertThat(slots.toClaim(1, 100 * S)).as("never asked again").isEmpty();
+        assertThat(slots.toClaim(1, 100 * SECOND)).as("never asked again").isEmpty();
         assertThat(List.of(slots.heldCount(), slots.claims().size())).containsExactly(0, 0);
     }
 
     @Test
-    void shouldAskLessAndLessOftenWhereTheNetworkDoesNotLetAWorkerTakePart() {
-        slots.listed(Set.of(a));
+    void shouldBackOffExponentiallyFromAnUnreachableWorker() {
+        slots.updateSlots(Set.of(a));
         slots.toClaim(1, 0);
-        serves(a, 0, 0);
+        occupy(a, 0, 0);
 
-        slots.keptOut(a, Reason.plain("a firewall"), S);
+        slots.keptOut(a, Reason.plain("a firewall"), SECOND);
         assertThat(slots.waitingFor(1).english()).endsWith("refused: " + worker(0) + ": a firewall");
         assertThat(slots.allRefused().english()).as("it may be mended").isEmpty();
-        assertThat(slots.toClaim(1, 60 * S)).isEmpty();
-        assertThat(slots.toClaim(1, 61 * S)).containsExactly(a);
+        assertThat(slots.toClaim(1, 60 * SECOND)).isEmpty();
+        assertThat(slots.toClaim(1, 61 * SECOND)).containsExactly(a);
 
-        serves(a, 0, 61 * S);
-        slots.keptOut(a, Reason.plain("a firewall"), 62 * S);
-        assertThat(slots.toClaim(1, 181 * S)).isEmpty();
-        assertThat(slots.toClaim(1, 182 * S)).containsExactly(a);
+        occupy(a, 0, 61 * SECOND);
+        slots.keptOut(a, Reason.plain("a firewall"), 62 * SECOND);
+        assertThat(slots.toClaim(1, 181 * SECOND)).isEmpty();
+        assertThat(slots.toClaim(1, 182 * SECOND)).containsExactly(a);
     }
 }

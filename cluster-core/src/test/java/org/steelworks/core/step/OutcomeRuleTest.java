@@ -13,7 +13,7 @@ import org.steelworks.core.generation.ValidationLosses;
 
 class OutcomeRuleTest {
     private static Decision decide(boolean perToken, double clip, double[] losses, long[] targets, double square) {
-        StepSpec science = new StepSpec(
+        StepSpec spec = new StepSpec(
                 losses.length, 1, perToken, clip, step -> 0.5, 10, step -> false, step -> false, 0, parts -> parts[0]);
         Prepared share = new Prepared(
                 1,
@@ -24,11 +24,11 @@ class OutcomeRuleTest {
                 new LeafSums(losses, targets),
                 new Digest128[0],
                 ValidationLosses.NONE);
-        return new OutcomeRule(science).decide(1, 0, false, List.of(share)).decision();
+        return new OutcomeRule(spec).decide(1, 0, false, List.of(share)).decision();
     }
 
     @Test
-    void leavesCountAlikeWhereTheLossIsAMeanOverMicroBatches() {
+    void shouldWeightLeavesEquallyWhenNormalizingByMicroBatch() {
         Decision decision = decide(false, 1, new double[] {2, 4}, new long[] {1, 9}, 16);
 
         assertThat(decision.loss()).isEqualTo(3);
@@ -37,7 +37,7 @@ class OutcomeRuleTest {
     }
 
     @Test
-    void targetsCountAlikeWhereTheLossIsAMeanOverThem() {
+    void shouldWeightTargetsEquallyWhenNormalizingByToken() {
         // The reduced gradient averages 2 leaves, which sum over 1 and 9 targets. The mean over all 10 targets is a
         // fifth of that.
         Decision decision = decide(true, 0.4, new double[] {2, 18}, new long[] {1, 9}, 16);

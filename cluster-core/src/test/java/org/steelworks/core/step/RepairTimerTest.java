@@ -13,23 +13,23 @@ class RepairTimerTest {
 
     @ParameterizedTest
     @CsvSource({"0, 50", "1, 100", "2, 200", "3, 400", "4, 400", "9, 400"})
-    void shouldWaitTwiceAsLongAfterEachQuestionUpToFourTenthsOfASecond(int asked, long waitMs) {
+    void shouldDoubleTheDelayAfterEachRequestUpTo400Ms(int requests, long waitMs) {
         timer.reset(0);
         long now = 7 * MS;
-        for (int question = 0; question < asked; question++) {
-            timer.asked(now);
+        for (int request = 0; request < requests; request++) {
+            timer.onRequestSent(now);
         }
-        long since = asked == 0 ? 0 : now;
+        long since = requests == 0 ? 0 : now;
 
         assertThat(timer.due(since + waitMs * MS - 1)).isFalse();
         assertThat(timer.due(since + waitMs * MS)).isTrue();
     }
 
     @Test
-    void shouldBeginAnewWithEveryProgress() {
+    void shouldResetTheDelayOnProgress() {
         timer.reset(0);
-        timer.asked(50 * MS);
-        timer.asked(150 * MS);
+        timer.onRequestSent(50 * MS);
+        timer.onRequestSent(150 * MS);
         timer.progress(160 * MS);
 
         assertThat(timer.due(209 * MS)).isFalse();

@@ -32,7 +32,7 @@ import org.steelworks.core.step.SimDurations.Operation;
 final class SimCoordinator implements CoordinatorPort {
     private static final long MS = 1_000_000L;
     /** A worker that has been responsive for this long must be known to the coordinator. */
-    private static final long WELL_NS = 4_000 * MS;
+    private static final long RESPONSIVE_NS = 4_000 * MS;
 
     /** How long a coordinator that is shutting down waits for the running generation's members to register. */
     private static final long GRACE_NS = 1_500 * MS;
@@ -41,13 +41,13 @@ final class SimCoordinator implements CoordinatorPort {
 
     private final SimWorld world;
     private CoordinatorMachine machine;
-    private long life;
+    private long incarnation;
     /** The simulated file contents of each reported part. */
     private final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> files = new IdentityHashMap<>();
     /** The checkpoint that is being collected or published, or null. */
     private Save save;
 
-    private final Deque<Runnable> held = new ArrayDeque<>();
+    private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
     private final Set<Member> expelled = new HashSet<>();
     private long awakeAtNs;
     private boolean stopJournalled;
@@ -56,11 +56,11 @@ final class SimCoordinator implements CoordinatorPort {
     private long suspendedNs;
 
     private long startNs;
-    private int placing;
+    private int pendingDataWrites;
     /** The members that have registered and have not been lost. */
     private final Set<Member> present = new HashSet<>();
     /** Whether a chapter is being made durable. */
-    private boolean turning;
+    private boolean startingChapter;
 
     private String lastEvent = "";
 
@@ -78,9 +78,9 @@ final class SimCoordinator implements CoordinatorPort {
                 world.slots,
                 world.replicas,
                 world.values.steps,
-                world.values.science.weightsDigestEvery(),
+                world.values.spec.weightsDigestEvery(),
                 world.skipNonFinite,
-                world.values.science.snapshotDue(),
+                world.values.spec.snapshotDue(),
                 world.saveEveryNs,
                 SimValues::fold);
         long published =
@@ -89,30 +89,30 @@ final class SimCoordinator implements CoordinatorPort {
         suspended = false;
         suspendedNs = -1;
         present.clear();
-        turning = false;
+        startingChapter = false;
         startNs = world.now();
         if (world.journal != null) {
             // Sometimes the successor runs on another node, which also moves the feed.
             machine.takeover().recover(world.journal, stopJournalled, world.random.nextInt(3) == 0);
         }
-        machine.takeover().data(world.dataPlace, world.dataWaiting > 0);
+        machine.takeover().data(world.dataPlace, world.pendingDataChanges > 0);
         if (!world.ledger.isEmpty() && SimWorld.lacksValidation(world.ledger.get(world.ledger.size() - 1))) {
             machine.takeover().validationMissing(world.ledger.size());
         }
-        tick(++life);
+        tick(++incarnation);
     }
 
-    private void tick(long ofLife) {
-        world.in(world.tickNs(10 * MS), () -> {
-            if (machine != null && life == ofLife) {
+    private void tick(long expectedIncarnation) {
+        world.schedule(world.tickNs(10 * MS), () -> {
+            if (machine != null && incarnation == expectedIncarnation) {
                 // After a pause, the tick is delivered before the queued messages.
                 if (world.now() >= awakeAtNs) {
                     machine.onTick(world.now());
-                    while (machine != null && !held.isEmpty()) {
-                        held.poll().run();
+                    while (machine != null && !queuedInputs.isEmpty()) {
+                        queuedInputs.poll().run();
                     }
                 }
-                tick(ofLife);
+                tick(expectedIncarnation);
             }
         });
     }
@@ -123,7 +123,7 @@ final class SimCoordinator implements CoordinatorPort {
             return;
         }
         if (world.now() < awakeAtNs) {
-            held.add(input);
+            queuedInputs.add(input);
         } else {
             input.run();
         }
@@ -147,7 +147,7 @@ final class SimCoordinator implements CoordinatorPort {
         whenAwake(() -> {
             // Just after a takeover, the training members have yet to register.
             if (machine.phase() == CoordinatorMachine.Phase.WAITING && world.now() - startNs < GRACE_NS) {
-                world.in(10 * MS, this::suspend);
+                world.schedule(10 * MS, this::suspend);
                 return;
             }
             if (!suspended) {
@@ -160,7 +160,7 @@ final class SimCoordinator implements CoordinatorPort {
 
     /** Signals that a change to the run's data has been stored durably. */
     void dataWaits() {
-        whenAwake(() -> machine.onDataWaits(world.now()));
+        whenAwake(() -> machine.onDataChanged(world.now()));
     }
 
     /** Moves the feed to another node, in any phase. */
@@ -175,13 +175,13 @@ final class SimCoordinator implements CoordinatorPort {
         }
         world.trace(() -> "coordinator killed");
         machine = null;
-        life++;
+        incarnation++;
         files.clear();
         save = null;
-        held.clear();
-        placing = 0;
+        queuedInputs.clear();
+        pendingDataWrites = 0;
         awakeAtNs = 0;
-        world.in(100 * MS + world.random.nextInt(3000) * MS, this::start);
+        world.schedule(100 * MS + world.random.nextInt(3000) * MS, this::start);
     }
 
     /** Simulates the loss of the coordinator's machine and disk. The successor's copies of the files may be stale. */
@@ -203,11 +203,11 @@ final class SimCoordinator implements CoordinatorPort {
 
     void registered(Member member, long inGeneration, int machines) {
         whenAwake(() -> {
-            if (turning || machines < world.chapter) {
+            if (startingChapter || machines < world.chapter) {
                 return;
             }
             if (machines > world.chapter) {
-                turnTo(machines);
+                startChapter(machines);
                 return;
             }
             present.add(member);
@@ -216,23 +216,23 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     /** Starts a new chapter once only workers with a different fingerprint remain. */
-    private void turnTo(int machines) {
+    private void startChapter(int machines) {
         if (machine.phase() != CoordinatorMachine.Phase.WAITING || !present.isEmpty()) {
             return;
         }
-        turning = true;
-        long ofLife = life;
-        world.in(world.random.nextInt(30) * MS, () -> {
-            if (machine == null || life != ofLife) {
+        startingChapter = true;
+        long expectedIncarnation = incarnation;
+        world.schedule(world.random.nextInt(30) * MS, () -> {
+            if (machine == null || incarnation != expectedIncarnation) {
                 return;
             }
             world.beginChapter(machines);
-            world.in(world.random.nextInt(30) * MS, () -> {
-                if (machine != null && life == ofLife) {
+            world.schedule(world.random.nextInt(30) * MS, () -> {
+                if (machine != null && incarnation == expectedIncarnation) {
                     whenAwake(() -> {
-                        turning = false;
+                        startingChapter = false;
                         if (machine.phase() == CoordinatorMachine.Phase.WAITING) {
-                            machine.onChapter(world.opening);
+                            machine.onChapter(world.chapterStartStep);
                         }
                     });
                 }
@@ -257,22 +257,22 @@ final class SimCoordinator implements CoordinatorPort {
         }
         whenAwake(() -> {
             machine.onNotice(member, notice, world.now());
-            goBackWhenInDoubt();
+            rollBackIfCorruptionSuspected();
         });
     }
 
-    private void goBackWhenInDoubt() {
-        if (machine == null || machine.doubt() == null || turning) {
+    private void rollBackIfCorruptionSuspected() {
+        if (machine == null || machine.doubt() == null || startingChapter) {
             return;
         }
-        turning = true;
-        long ofLife = life;
-        world.in(world.random.nextInt(30) * MS, () -> {
-            if (machine != null && life == ofLife) {
-                world.distrust(machine.doubt().trusted());
-                turning = false;
-                machine.onChapter(world.opening);
-                world.in(2 * MS, () -> world.spoilt = false);
+        startingChapter = true;
+        long expectedIncarnation = incarnation;
+        world.schedule(world.random.nextInt(30) * MS, () -> {
+            if (machine != null && incarnation == expectedIncarnation) {
+                world.rollBackTo(machine.doubt().trusted());
+                startingChapter = false;
+                machine.onChapter(world.chapterStartStep);
+                world.schedule(2 * MS, () -> world.corrupted = false);
             }
         });
     }
@@ -293,14 +293,14 @@ final class SimCoordinator implements CoordinatorPort {
         }
         world.check(
                 save.step == part.step(), "a part of step " + part.step() + " comes while " + save.step + " is saved");
-        Save open = save;
+        Save pendingSave = save;
         if (part instanceof WorkerProtocol.SaveFailed failed) {
-            later(open, MS, () -> fail(failed.reason()));
+            later(pendingSave, MS, () -> fail(failed.reason()));
             return;
         }
-        open.buckets.putAll(files.remove(part));
-        if (open.buckets.size() == world.values.buckets) {
-            later(open, world.durations.of(Operation.PUBLISH), this::publishWhenDurable);
+        pendingSave.buckets.putAll(files.remove(part));
+        if (pendingSave.buckets.size() == world.values.buckets) {
+            later(pendingSave, world.durations.of(Operation.PUBLISH), this::publishWhenDurable);
         }
     }
 
@@ -313,42 +313,42 @@ final class SimCoordinator implements CoordinatorPort {
 
     /** Runs the action after a delay, unless the save has been abandoned. */
     @SuppressWarnings("ReferenceEquality")
-    private void later(Save open, long delayNs, Runnable action) {
-        world.in(
+    private void later(Save pendingSave, long delayNs, Runnable action) {
+        world.schedule(
                 delayNs,
                 () -> whenAwake(() -> {
-                    if (save == open) {
+                    if (save == pendingSave) {
                         action.run();
                     }
                 }));
     }
 
-    private void fail(String why) {
+    private void fail(String reason) {
         long step = save.step;
         save = null;
-        machine.saves().onFailed(step, Reason.plain(why), world.now());
+        machine.saves().onFailed(step, Reason.plain(reason), world.now());
     }
 
     private void publishWhenDurable() {
-        Save open = save;
-        if (world.ledger.size() < open.step) {
-            later(open, world.tickNs(20 * MS), this::publishWhenDurable);
+        Save pendingSave = save;
+        if (world.ledger.size() < pendingSave.step) {
+            later(pendingSave, world.tickNs(20 * MS), this::publishWhenDurable);
         } else if (world.chance(0.1)) {
             fail("no space left");
         } else {
             SimState state = new SimState(world.values.buckets);
-            open.buckets.forEach((b, value) -> state.set(b, value[0], value[1]));
+            pendingSave.buckets.forEach((b, value) -> state.set(b, value[0], value[1]));
             for (int b = 0; b < world.values.buckets; b++) {
                 world.checkBits(
-                        state.equals(world.values.state(open.step), b),
-                        "checkpoint " + open.step + " is of another history");
+                        state.equals(world.values.state(pendingSave.step), b),
+                        "checkpoint " + pendingSave.step + " is of another history");
             }
-            world.checkpoints.put(open.step, state);
-            if (open.timed) {
-                world.timedCheckpoints.add(open.step);
+            world.checkpoints.put(pendingSave.step, state);
+            if (pendingSave.timed) {
+                world.timedCheckpoints.add(pendingSave.step);
             }
             save = null;
-            machine.onPublished(open.step, world.now());
+            machine.onPublished(pendingSave.step, world.now());
         }
     }
 
@@ -390,7 +390,7 @@ final class SimCoordinator implements CoordinatorPort {
                 "step " + step + " has another validation");
         world.check(step == world.ledger.size(), "the validation of step " + step + " is added after later steps");
         world.ledger.set((int) step - 1, world.values.decision(step));
-        world.madeUp++;
+        world.resumedValidations++;
     }
 
     @Override
@@ -412,7 +412,7 @@ final class SimCoordinator implements CoordinatorPort {
         expelled.add(member);
         present.remove(member);
         SimWorker worker = world.workers.get(member.worker().slot());
-        world.in(2_000 * MS, () -> {
+        world.schedule(2_000 * MS, () -> {
             if (worker.hangs()) {
                 kill(member);
             }
@@ -421,7 +421,7 @@ final class SimCoordinator implements CoordinatorPort {
 
     private void kill(Member member) {
         SimWorker worker = world.workers.get(member.worker().slot());
-        world.in(MS, () -> {
+        world.schedule(MS, () -> {
             if (worker.alive() && worker.member().equals(member)) {
                 worker.kill();
             }
@@ -430,26 +430,26 @@ final class SimCoordinator implements CoordinatorPort {
 
     @Override
     public void placeData(DataPlace place) {
-        long ofLife = life;
-        placing++;
+        long expectedIncarnation = incarnation;
+        pendingDataWrites++;
         boolean early = world.random.nextBoolean();
         if (early) {
-            world.place(place);
+            world.commitDataChanges(place);
         }
-        world.in(1 + world.random.nextInt(20) * MS, () -> {
-            if (machine != null && life == ofLife) {
-                world.place(place);
-                placing--;
+        world.schedule(1 + world.random.nextInt(20) * MS, () -> {
+            if (machine != null && incarnation == expectedIncarnation) {
+                world.commitDataChanges(place);
+                pendingDataWrites--;
             }
         });
     }
 
     @Override
     public void journal(GenerationPlan plan) {
-        long ofLife = life;
-        if (placing > 0 || world.now() < world.journalBackNs) {
-            world.in(MS, () -> {
-                if (machine != null && life == ofLife) {
+        long expectedIncarnation = incarnation;
+        if (pendingDataWrites > 0 || world.now() < world.journalBackNs) {
+            world.schedule(MS, () -> {
+                if (machine != null && incarnation == expectedIncarnation) {
                     journal(plan);
                 }
             });
@@ -457,18 +457,18 @@ final class SimCoordinator implements CoordinatorPort {
         }
         boolean early = world.random.nextBoolean();
         if (early) {
-            keep(plan);
+            writeJournal(plan);
         }
-        world.in(1 + world.random.nextInt(5) * MS, () -> {
-            if (machine != null && life == ofLife) {
-                keep(plan);
+        world.schedule(1 + world.random.nextInt(5) * MS, () -> {
+            if (machine != null && incarnation == expectedIncarnation) {
+                writeJournal(plan);
                 machine.onJournaled(plan.generation().number(), world.now());
             }
         });
     }
 
     /** Journals a plan. Delayed writes never replace a newer generation. */
-    private void keep(GenerationPlan plan) {
+    private void writeJournal(GenerationPlan plan) {
         if (world.journal == null
                 || world.journal.generation().number() <= plan.generation().number()) {
             world.journal = plan;
@@ -477,17 +477,17 @@ final class SimCoordinator implements CoordinatorPort {
 
     @Override
     public void findBase() {
-        checkNoStateIsGivenUp();
-        long ofLife = life;
-        world.in(world.durations.of(Operation.FIND_BASE), () -> {
-            if (machine != null && life == ofLife) {
+        checkFallbackIsNecessary();
+        long expectedIncarnation = incarnation;
+        world.schedule(world.durations.of(Operation.FIND_BASE), () -> {
+            if (machine != null && incarnation == expectedIncarnation) {
                 long newest = world.checkpoints.keySet().stream()
                         .mapToLong(s -> s)
                         .max()
                         .orElse(0);
-                world.check(newest >= world.opening, "step " + newest + " is before the chapter");
+                world.check(newest >= world.chapterStartStep, "step " + newest + " is before the chapter");
                 if (newest < world.ledger.size()) {
-                    world.steppedBack++;
+                    world.checkpointFallbacks++;
                 }
                 Base base = newest == 0
                         ? Base.initial()
@@ -498,11 +498,11 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     /** Checks that the run falls back to a checkpoint only if some bucket has no responsive holder. */
-    private void checkNoStateIsGivenUp() {
+    private void checkFallbackIsNecessary() {
         if (world.ledger.size() < world.lostThrough) {
             return;
         }
-        long newest = newestWithAllHolders(WELL_NS);
+        long newest = newestWithAllHolders(RESPONSIVE_NS);
         world.check(
                 newest < 0, "the run goes back to a checkpoint though all buckets of step " + newest + " have holders");
     }
@@ -523,16 +523,16 @@ final class SimCoordinator implements CoordinatorPort {
      * hold all its buckets.
      */
     private long newestWithAllHolders(long forNs) {
-        List<StepMachine> well = world.workers.stream()
+        List<StepMachine> responsive = world.workers.stream()
                 .filter(worker -> worker.alive() && !worker.hangs() && !expelled.contains(worker.member()))
-                .filter(worker -> world.now() - worker.wellSinceNs() > forNs && world.reachableFor(worker, forNs))
+                .filter(worker -> world.now() - worker.responsiveSinceNs() > forNs && world.reachableFor(worker, forNs))
                 .map(SimWorker::machine)
                 .filter(member -> member.decided() <= world.dataPlace.step()
                         || member.generation() >= world.dataPlace.generation())
                 .toList();
-        long newest = well.stream().mapToLong(StepMachine::decided).max().orElse(-1);
+        long newest = responsive.stream().mapToLong(StepMachine::decided).max().orElse(-1);
         BitSet covered = new BitSet();
-        well.stream().filter(member -> member.decided() == newest).forEach(member -> covered.or(member.held()));
+        responsive.stream().filter(member -> member.decided() == newest).forEach(member -> covered.or(member.held()));
         return covered.cardinality() < world.values.buckets ? -1 : newest;
     }
 
@@ -557,12 +557,12 @@ final class SimCoordinator implements CoordinatorPort {
                 world.ledger.set(world.ledger.size() - 1, decision);
             }
         }
-        long ofLife = life;
-        int chapters = world.chapter + world.healed;
+        long expectedIncarnation = incarnation;
+        int chapters = world.chapter + world.rollbacks;
         long last = steps.get(steps.size() - 1).step();
-        world.in(world.durations.of(Operation.RECORD), () -> {
+        world.schedule(world.durations.of(Operation.RECORD), () -> {
             // Acknowledgements never arrive after the next chapter has begun.
-            if (machine != null && life == ofLife && chapters == world.chapter + world.healed) {
+            if (machine != null && incarnation == expectedIncarnation && chapters == world.chapter + world.rollbacks) {
                 machine.onRecorded(last, world.now());
             }
         });
@@ -586,7 +586,7 @@ final class SimCoordinator implements CoordinatorPort {
         } else if (notice.type() == RunNotice.Type.EXPELLED && firstExpelledNs < 0) {
             firstExpelledNs = world.now();
         } else if (notice.type() == RunNotice.Type.SLOW) {
-            world.named.put(notice.worker(), notice.step() - generationStep);
+            world.reportedSlow.put(notice.worker(), notice.step() - generationStep);
         }
         world.trace(() ->
                 "event g" + notice.generation() + " step " + notice.step() + " " + notice.worker() + " " + lastEvent);
@@ -624,11 +624,11 @@ final class SimCoordinator implements CoordinatorPort {
 
     @Override
     public void failed(Reason reason) {
-        boolean asItShould = world.values.badStep > 0
+        boolean expectedFailure = world.values.nonFiniteStep > 0
                 && !world.skipNonFinite
                 && reason.english().contains("not finite");
-        if (asItShould) {
-            long before = world.values.badStep - 1;
+        if (expectedFailure) {
+            long before = world.values.nonFiniteStep - 1;
             world.check(
                     world.ledger.size() == before || world.ledger.size() == before - 1,
                     "failed at a step that is not finite with " + world.ledger.size() + " steps recorded");

@@ -10,7 +10,7 @@ final class SimDevice {
     /** The interval between progress counter increments. It models kernel calls that outlast the heartbeat interval. */
     private static final long KERNEL_NS = 700_000_000L;
 
-    private record Task(Activity activity, long durationNs, Runnable then) {}
+    private record Task(Activity activity, long durationNs, Runnable onComplete) {}
 
     private final SimWorld world;
     private final Deque<Task> queue = new ArrayDeque<>();
@@ -25,8 +25,8 @@ final class SimDevice {
         this.world = world;
     }
 
-    void submit(Activity activity, long durationNs, Runnable then) {
-        queue.add(new Task(activity, durationNs, then));
+    void submit(Activity activity, long durationNs, Runnable onComplete) {
+        queue.add(new Task(activity, durationNs, onComplete));
         if (running == null) {
             next();
         }
@@ -43,12 +43,12 @@ final class SimDevice {
 
     private void endIn(long ns) {
         long run = ++runs;
-        world.in(ns, () -> {
+        world.schedule(ns, () -> {
             if (run == runs && hungNs < 0) {
                 Task ended = running;
                 done += (world.now() - startNs) / KERNEL_NS;
                 next();
-                ended.then.run();
+                ended.onComplete.run();
             }
         });
     }

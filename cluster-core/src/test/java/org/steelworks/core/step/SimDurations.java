@@ -22,7 +22,7 @@ final class SimDurations {
 
     private static final long MS = 1_000_000L;
     private static final long SHORT_MS = 20;
-    private static final long LONGEST_MS = 30 * 60_000;
+    private static final long MAX_MS = 30 * 60_000;
     /** The approximate step time when all operations are short. */
     private static final long SHORT_STEP_NS = 200 * MS;
 
@@ -34,7 +34,7 @@ final class SimDurations {
         this.slow = slow;
         SplittableRandom random = new SplittableRandom(~seed);
         for (Operation operation : Operation.values()) {
-            durations.put(operation, (long) (Math.pow(slow ? LONGEST_MS : SHORT_MS, random.nextDouble()) * MS));
+            durations.put(operation, (long) (Math.pow(slow ? MAX_MS : SHORT_MS, random.nextDouble()) * MS));
         }
     }
 

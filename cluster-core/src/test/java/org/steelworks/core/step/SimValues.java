@@ -26,9 +26,9 @@ final class SimValues {
     final int buckets;
     final long steps;
     final LeafTree tree;
-    final StepSpec science;
+    final StepSpec spec;
     /** The step whose first leaf has a non-finite loss on every worker, or 0 for none. */
-    final long badStep;
+    final long nonFiniteStep;
 
     final boolean bf16;
 
@@ -41,7 +41,7 @@ final class SimValues {
     private final List<SimState> states = new ArrayList<>();
     private final List<Decision> decisions = new ArrayList<>();
 
-    SimValues(int leaves, int buckets, long steps, int digestEvery, long snapshotEvery, long badStep, boolean bf16) {
+    SimValues(int leaves, int buckets, long steps, int digestEvery, long snapshotEvery, long nonFiniteStep, boolean bf16) {
         this(
                 new StepSpec(
                         leaves,
@@ -55,7 +55,7 @@ final class SimValues {
                         VALIDATION_BATCHES,
                         SimValues::fold),
                 steps,
-                badStep,
+                nonFiniteStep,
                 bf16,
                 List.of(),
                 List.of());
@@ -65,28 +65,28 @@ final class SimValues {
     SimValues withDataAfter(long step) {
         List<Long> more = new ArrayList<>(dataAfter);
         more.add(step);
-        return new SimValues(science, steps, badStep, bf16, more, chaptersAfter);
+        return new SimValues(spec, steps, nonFiniteStep, bf16, more, chaptersAfter);
     }
 
     /** Returns a copy that moves to machines with different numerics after {@code step}. */
     SimValues withChapterAfter(long step) {
         List<Long> more = new ArrayList<>(chaptersAfter);
         more.add(step);
-        return new SimValues(science, steps, badStep, bf16, dataAfter, more);
+        return new SimValues(spec, steps, nonFiniteStep, bf16, dataAfter, more);
     }
 
     private SimValues(
-            StepSpec science, long steps, long badStep, boolean bf16, List<Long> dataAfter, List<Long> chaptersAfter) {
+            StepSpec spec, long steps, long nonFiniteStep, boolean bf16, List<Long> dataAfter, List<Long> chaptersAfter) {
         this.dataAfter = List.copyOf(dataAfter);
         this.chaptersAfter = List.copyOf(chaptersAfter);
-        this.badStep = badStep;
+        this.nonFiniteStep = nonFiniteStep;
         this.bf16 = bf16;
-        this.leaves = science.leaves();
-        this.buckets = science.buckets();
+        this.leaves = spec.leaves();
+        this.buckets = spec.buckets();
         this.steps = steps;
         this.tree = new LeafTree(leaves);
-        this.science = science;
-        reference(science.weightsDigestEvery());
+        this.spec = spec;
+        reference(spec.weightsDigestEvery());
     }
 
     private Double validation(SimState state) {
@@ -104,7 +104,7 @@ final class SimValues {
         }
         states.add(current);
         decisions.add(null);
-        OutcomeRule rule = new OutcomeRule(science);
+        OutcomeRule rule = new OutcomeRule(spec);
         long applied = 0;
         for (long step = 1; step <= steps; step++) {
             int[] all = new int[buckets];
@@ -135,7 +135,7 @@ final class SimValues {
                     new Digest128[0],
                     ValidationLosses.NONE);
             Decision decision =
-                    rule.decide(step, applied, step == badStep, List.of(whole)).decision();
+                    rule.decide(step, applied, step == nonFiniteStep, List.of(whole)).decision();
             applied = decision.appliedSteps();
             SimState after = current.copy();
             for (int b = 0; b < buckets; b++) {
@@ -143,10 +143,10 @@ final class SimValues {
             }
             current = after;
             states.add(current);
-            if (step == 1 && science.validationDue().test(0)) {
+            if (step == 1 && spec.validationDue().test(0)) {
                 decision = decision.withValidationLossBefore(validation(states.get(0)));
             }
-            if (science.validationDue().test(step)) {
+            if (spec.validationDue().test(step)) {
                 decision = decision.withValidationLoss(validation(current));
             }
             decisions.add(
@@ -196,15 +196,15 @@ final class SimValues {
     }
 
     private static long gradient(long data, long step, int bucket, int leaf, long[] weights) {
-        long seen = mix(data * 15_485_863 + step * 1_000_003 + bucket * 7919L + leaf * 104_729L);
+        long hash = mix(data * 15_485_863 + step * 1_000_003 + bucket * 7919L + leaf * 104_729L);
         for (long weight : weights) {
-            seen = mix(seen * 31 + weight);
+            hash = mix(hash * 31 + weight);
         }
-        return seen;
+        return hash;
     }
 
     double loss(long step, int leaf, long[] weights) {
-        return step == badStep && leaf == 0 ? Double.NaN : (gradient(step, -1, leaf, weights) >>> 11) * 0x1p-53;
+        return step == nonFiniteStep && leaf == 0 ? Double.NaN : (gradient(step, -1, leaf, weights) >>> 11) * 0x1p-53;
     }
 
     static double validationLoss(int batch, long[] weights) {

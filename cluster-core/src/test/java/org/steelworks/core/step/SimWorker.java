@@ -40,12 +40,12 @@ final class SimWorker implements StepPort {
     private record Place(int bucket, LeafTree.Node node) {}
 
     /** A reference to a root in another process's shared memory, which outlives that process. */
-    private record Remote(Map<Place, Long> memory, long[] edition, long sent) {}
+    private record Remote(Map<Place, Long> memory, long[] version, long sentVersion) {}
 
     /** A reference to a reduced bucket in another process's shared memory, which outlives that process. */
-    private record RemoteReduced(long[] memory, long[] editions, long sent) {
+    private record RemoteReduced(long[] memory, long[] versions, long sentVersion) {
         boolean intact(int bucket) {
-            return editions[bucket] == sent;
+            return versions[bucket] == sentVersion;
         }
     }
 
@@ -60,20 +60,20 @@ final class SimWorker implements StepPort {
     /** The weights of each bucket that are shared with workers on the same machine. */
     private long[] sharedWeights;
 
-    private long[] weightEditions;
+    private long[] weightVersions;
     private final SimWorld world;
     final WorkerId id;
     private final int slot;
-    private final Deque<Runnable> held = new ArrayDeque<>();
+    private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
     private long incarnation;
     /** The hardware version that this incarnation runs on. It changes when all machines are replaced. */
-    private int machines;
+    private int hardwareVersion;
 
     private Member member;
     private StepMachine machine;
     private boolean alive;
     private long awakeAtNs;
-    private long wellSinceNs;
+    private long responsiveSinceNs;
     private boolean poisoned;
 
     private SimState state;
@@ -90,15 +90,15 @@ final class SimWorker implements StepPort {
 
     private long[] reduced;
     /** The version of the gradient memory. Incrementing it invalidates references sent earlier. */
-    private long[] edition;
+    private long[] version;
     /** Reduced buckets in shared memory, which other workers read during their update. */
     private long[] shared;
     /** The version of each shared reduced bucket. */
-    private long[] sharedEditions;
+    private long[] sharedVersions;
     /** The buckets whose reduced gradient is in shared memory. */
     private BitSet sharing;
     /** Reduced buckets that are read from another worker's memory. */
-    private Map<Integer, RemoteReduced> elsewhere;
+    private Map<Integer, RemoteReduced> remoteReduced;
 
     private SimDevice device;
     /** The end time of the incoming state transfers. */
@@ -138,8 +138,8 @@ final class SimWorker implements StepPort {
     }
 
     /** Returns the time since which the process has been neither dead nor paused. */
-    long wellSinceNs() {
-        return wellSinceNs;
+    long responsiveSinceNs() {
+        return responsiveSinceNs;
     }
 
     StepMachine machine() {
@@ -153,21 +153,21 @@ final class SimWorker implements StepPort {
         alive = true;
         poisoned = false;
         awakeAtNs = 0;
-        wellSinceNs = world.now();
-        held.clear();
+        responsiveSinceNs = world.now();
+        queuedInputs.clear();
         member = new Member(id, ++incarnation);
-        machines = world.machines;
+        hardwareVersion = world.hardwareVersion;
         state = new SimState(world.values.buckets);
         reduced = new long[world.values.buckets];
         ownRoots = new HashMap<>();
         sums = new HashMap<>();
         inbox = new HashMap<>();
         remote = new HashMap<>();
-        edition = new long[1];
+        version = new long[1];
         shared = new long[world.values.buckets];
-        sharedEditions = new long[world.values.buckets];
+        sharedVersions = new long[world.values.buckets];
         sharing = new BitSet();
-        elsewhere = new HashMap<>();
+        remoteReduced = new HashMap<>();
         device = new SimDevice(world);
         endSnapshot = null;
         workDone.clear();
@@ -176,32 +176,32 @@ final class SimWorker implements StepPort {
         earlySums.clear();
         backward = false;
         sharedWeights = new long[world.values.buckets];
-        weightEditions = new long[world.values.buckets];
+        weightVersions = new long[world.values.buckets];
         gated = null;
-        machine = new StepMachine(member, world.values.science, this);
+        machine = new StepMachine(member, world.values.spec, this);
         tick(member);
         register(member);
     }
 
-    private void tick(Member life) {
-        world.in(world.tickNs(5 * MS), () -> {
-            if (alive && life.equals(member)) {
+    private void tick(Member expectedMember) {
+        world.schedule(world.tickNs(5 * MS), () -> {
+            if (alive && expectedMember.equals(member)) {
                 if (!hangs()) {
                     machine.onTick(world.now());
                 }
-                tick(life);
+                tick(expectedMember);
             }
         });
     }
 
-    private void register(Member life) {
-        world.in(20 * MS + world.random.nextInt(500) * MS, () -> {
-            if (alive && life.equals(member)) {
+    private void register(Member expectedMember) {
+        world.schedule(20 * MS + world.random.nextInt(500) * MS, () -> {
+            if (alive && expectedMember.equals(member)) {
                 whenAwake(() -> {
                     long inGeneration = machine.phase() == StepMachine.Phase.IDLE ? 0 : machine.generation();
-                    world.message(slot, -1, () -> world.coordinator.registered(life, inGeneration, machines));
+                    world.message(slot, -1, () -> world.coordinator.registered(expectedMember, inGeneration, hardwareVersion));
                 });
-                register(life);
+                register(expectedMember);
             }
         });
     }
@@ -212,7 +212,7 @@ final class SimWorker implements StepPort {
             return;
         }
         if (world.now() < awakeAtNs) {
-            held.add(action);
+            queuedInputs.add(action);
         } else {
             action.run();
         }
@@ -225,9 +225,9 @@ final class SimWorker implements StepPort {
         alive = false;
         Member dead = member;
         machine = null;
-        held.clear();
-        world.in(5 * MS + world.random.nextInt(50) * MS, () -> world.coordinator.exited(dead));
-        world.in(300 * MS + world.random.nextInt(3000) * MS, this::start);
+        queuedInputs.clear();
+        world.schedule(5 * MS + world.random.nextInt(50) * MS, () -> world.coordinator.exited(dead));
+        world.schedule(300 * MS + world.random.nextInt(3000) * MS, this::start);
     }
 
     void hang(long forNs) {
@@ -235,12 +235,12 @@ final class SimWorker implements StepPort {
             return;
         }
         awakeAtNs = world.now() + forNs;
-        wellSinceNs = awakeAtNs;
-        Member life = member;
-        world.in(forNs + 1, () -> {
-            if (alive && life.equals(member) && world.now() >= awakeAtNs) {
-                while (!held.isEmpty() && alive && life.equals(member)) {
-                    held.poll().run();
+        responsiveSinceNs = awakeAtNs;
+        Member expectedMember = member;
+        world.schedule(forNs + 1, () -> {
+            if (alive && expectedMember.equals(member) && world.now() >= awakeAtNs) {
+                while (!queuedInputs.isEmpty() && alive && expectedMember.equals(member)) {
+                    queuedInputs.poll().run();
                 }
             }
         });
@@ -274,7 +274,7 @@ final class SimWorker implements StepPort {
                                 && other.machine.decided() == machine.decided()
                                 && other.compared().get(b)))
                 .toArray();
-        int rounds = 2 * world.values.science.weightsDigestEvery() + 2;
+        int rounds = 2 * world.values.spec.weightsDigestEvery() + 2;
         if (shared.length == 0 || machine.decided() + rounds > world.values.steps) {
             return false;
         }
@@ -316,8 +316,8 @@ final class SimWorker implements StepPort {
                 // A prepared member has the reduced gradients and needs only the decision, so its copies count.
                 report.held().stream().forEach(b -> world.copies.written(member, b, report.prepared()));
             }
-            Member life = member;
-            world.message(slot, -1, () -> world.coordinator.stopReport(life, number, report));
+            Member expectedMember = member;
+            world.message(slot, -1, () -> world.coordinator.stopReport(expectedMember, number, report));
         }
     }
 
@@ -325,7 +325,7 @@ final class SimWorker implements StepPort {
         if (to.equals(member)) {
             boolean newer = plan.generation().number() > machine.generation();
             if (newer) {
-                edition[0]++;
+                version[0]++;
             }
             machine.onPlan(plan, world.now());
             if (newer) {
@@ -354,19 +354,19 @@ final class SimWorker implements StepPort {
         return device.progress(received);
     }
 
-    private void once(String work) {
+    private void checkNotRepeated(String work) {
         if (world.forbidsRepeats && !workDone.add(work)) {
             world.check(false, id + " does this again: " + work);
         }
     }
 
     private void onDevice(Activity activity, long durationNs, Runnable work) {
-        Member life = member;
+        Member expectedMember = member;
         // Occasionally an operation is so slow that it outlives its generation.
         long slowNs = world.chance(0.03) ? world.random.nextInt(1500) * MS : 0;
         long ownNs = slot == world.slowSlot ? 10 * durationNs : durationNs;
         device.submit(activity, ownNs + slowNs, () -> {
-            if (alive && life.equals(member)) {
+            if (alive && expectedMember.equals(member)) {
                 whenAwake(work);
             }
         });
@@ -402,26 +402,26 @@ final class SimWorker implements StepPort {
         SimValues values = world.valuesOf(generation);
         checkWeights(values, step - 1);
         long[] weights = state.weights();
-        long[] seen = weights.clone();
+        long[] initialWeights = weights.clone();
         double[] losses = new double[leaves.size()];
-        long[] wrong = {0};
+        long[] corruptionMask = {0};
         if (world.isLong(step, leaves)) {
-            onComputing(Activity.COMPUTING, ticket, SimWorld.TIMES_AS_LONG * 110 * MS, () -> {});
+            onComputing(Activity.COMPUTING, ticket, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
         }
         long leavesNs = world.durations.of(Operation.COMPUTE) + world.random.nextInt(50) * MS;
         onComputing(Activity.COMPUTING, ticket, leavesNs, () -> {
             // This step's gradients overwrite those of the previous step.
-            edition[0]++;
-            elsewhere.clear();
+            version[0]++;
+            remoteReduced.clear();
             sharing.clear();
-            ownRoots.replaceAll((place, value) -> SimValues.mix(value + 1));
+            ownRoots.replaceAll((key, value) -> SimValues.mix(value + 1));
             java.util.Arrays.setAll(reduced, b -> SimValues.mix(reduced[b] + 1));
             for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                 losses[leaf - leaves.from()] = values.loss(step, leaf, weights);
             }
             if (poisoned) {
                 poisoned = false;
-                wrong[0] = world.random.nextLong();
+                corruptionMask[0] = world.random.nextLong();
                 losses[0] = Double.NaN;
             }
         });
@@ -429,11 +429,11 @@ final class SimWorker implements StepPort {
         for (int b = world.values.buckets - 1; b >= 0; b--) {
             int bucket = b;
             onComputing(Activity.COMPUTING, ticket, 50 * MS / world.values.buckets, () -> {
-                world.checkBits(Arrays.equals(seen, weights), "weights changed under a computation of " + id);
+                world.checkBits(Arrays.equals(initialWeights, weights), "weights changed under a computation of " + id);
                 backward = true;
                 Map<LeafTree.Node, Long> leafValues = new HashMap<>();
                 for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
-                    long value = values.gradient(step, bucket, leaf, weights) ^ wrong[0];
+                    long value = values.gradient(step, bucket, leaf, weights) ^ corruptionMask[0];
                     leafValues.put(new LeafTree.Node(0, leaf), value);
                 }
                 for (LeafTree.Node root : world.values.tree.roots(leaves)) {
@@ -457,7 +457,7 @@ final class SimWorker implements StepPort {
             return;
         }
         earlySums.add(sum);
-        world.in(
+        world.schedule(
                 durationNs,
                 () -> whenAwake(() -> {
                     if (earlySums.remove(sum)) {
@@ -514,11 +514,11 @@ final class SimWorker implements StepPort {
 
     @Override
     public void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> gathered) {
-        int me = machine.index();
+        int selfIndex = machine.index();
         add(() -> {
-            Map<LeafTree.Node, Long> roots = read(bucket, gathered, me);
+            Map<LeafTree.Node, Long> roots = read(bucket, gathered, selfIndex);
             if (roots == null) {
-                ownRoots.replaceAll((place, value) -> place.bucket == bucket ? SimValues.mix(value + 1) : value);
+                ownRoots.replaceAll((key, value) -> key.bucket == bucket ? SimValues.mix(value + 1) : value);
                 machine.onReductionLost();
                 return;
             }
@@ -526,8 +526,8 @@ final class SimWorker implements StepPort {
             keepReduced(bucket, result);
             // Summing in place overwrites the roots.
             for (ExchangePlan.Root root : gathered) {
-                Map<Place, Long> memory = root.from() == me ? ownRoots : inbox;
-                memory.computeIfPresent(new Place(bucket, root.node()), (place, value) -> SimValues.mix(value + 1));
+                Map<Place, Long> memory = root.from() == selfIndex ? ownRoots : inbox;
+                memory.computeIfPresent(new Place(bucket, root.node()), (key, value) -> SimValues.mix(value + 1));
             }
             machine.onReduced(
                     generation, step, bucket, SimValues.square(result), SimValues.digest(result), world.now());
@@ -536,10 +536,10 @@ final class SimWorker implements StepPort {
 
     @Override
     public void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
-        int me = machine.index();
+        int selfIndex = machine.index();
         world.sums++;
         add(() -> {
-            Map<LeafTree.Node, Long> roots = read(bucket, sum.parts(), me);
+            Map<LeafTree.Node, Long> roots = read(bucket, sum.parts(), selfIndex);
             if (roots == null) {
                 machine.onReductionLost();
                 return;
@@ -550,18 +550,18 @@ final class SimWorker implements StepPort {
     }
 
     /** Returns the roots' values, or null if one has been overwritten. */
-    private Map<LeafTree.Node, Long> read(int bucket, List<ExchangePlan.Root> gathered, int me) {
+    private Map<LeafTree.Node, Long> read(int bucket, List<ExchangePlan.Root> gathered, int selfIndex) {
         Map<LeafTree.Node, Long> roots = new HashMap<>();
         boolean lost = false;
         for (ExchangePlan.Root root : gathered) {
-            Place place = new Place(bucket, root.node());
-            Remote elsewhere = root.from() == me ? null : remote.get(place);
-            if (elsewhere == null) {
-                roots.put(root.node(), (root.from() == me ? ownRoots : inbox).getOrDefault(place, 0L));
-            } else if (elsewhere.edition[0] == elsewhere.sent) {
-                roots.put(root.node(), elsewhere.memory.get(place));
+            Place key = new Place(bucket, root.node());
+            Remote remoteRoot = root.from() == selfIndex ? null : remote.get(key);
+            if (remoteRoot == null) {
+                roots.put(root.node(), (root.from() == selfIndex ? ownRoots : inbox).getOrDefault(key, 0L));
+            } else if (remoteRoot.version[0] == remoteRoot.sentVersion) {
+                roots.put(root.node(), remoteRoot.memory.get(key));
             } else {
-                world.moved++;
+                world.staleReads++;
                 lost = true;
             }
         }
@@ -572,13 +572,13 @@ final class SimWorker implements StepPort {
      * Stores a reduced bucket in shared memory if local peers read it, and otherwise over one of this worker's roots.
      */
     private void keepReduced(int bucket, long result) {
-        boolean apart = world.sharedMemory && readByOthers(bucket);
-        sharing.set(bucket, apart);
-        if (apart) {
-            sharedEditions[bucket]++;
+        boolean isShared = world.sharedMemory && readByOthers(bucket);
+        sharing.set(bucket, isShared);
+        if (isShared) {
+            sharedVersions[bucket]++;
             shared[bucket] = result;
         } else {
-            ownRoots.replaceAll((place, value) -> place.bucket == bucket ? SimValues.mix(value + 1) : value);
+            ownRoots.replaceAll((key, value) -> key.bucket == bucket ? SimValues.mix(value + 1) : value);
             reduced[bucket] = result;
         }
     }
@@ -589,10 +589,10 @@ final class SimWorker implements StepPort {
      */
     private boolean readByOthers(int bucket) {
         Generation generation = machine.plan().generation();
-        int me = machine.index();
-        return me >= 0
+        int selfIndex = machine.index();
+        return selfIndex >= 0
                 && new ExchangePlan(generation, world.values.tree)
-                        .reducedTo(me, bucket).stream().anyMatch(other -> generation
+                        .reducedReceivers(selfIndex, bucket).stream().anyMatch(other -> generation
                                 .members()
                                 .get(other)
                                 .worker()
@@ -610,10 +610,10 @@ final class SimWorker implements StepPort {
         for (int b : buckets) {
             world.copies.written(member, b, decision.step());
             onDevice(Activity.UPDATING, eachNs, () -> {
-                RemoteReduced remote = elsewhere.get(b);
+                RemoteReduced remote = remoteReduced.get(b);
                 state.update(b, remote == null ? ownReduced(b) : remote.memory[b], decision);
                 if (remote != null && !remote.intact(b)) {
-                    world.moved++;
+                    world.staleReads++;
                     lost.set(b);
                 } else {
                     machine.onUpdated(decision.step(), b);
@@ -653,7 +653,7 @@ final class SimWorker implements StepPort {
             int number = batch;
             onComputing(Activity.VALIDATING, ticket, world.durations.of(Operation.VALIDATE), () -> {
                 checkWeights(world.valuesOf(generation), step);
-                once("validation batch " + number + " after step " + step);
+                checkNotRepeated("validation batch " + number + " after step " + step);
                 machine.onValidated(
                         generation, step, number, SimValues.validationLoss(number, state.weights()), world.now());
             });
@@ -669,9 +669,9 @@ final class SimWorker implements StepPort {
         states.forEach(b -> world.copies.written(member, b, base.step()));
         if (source == null) {
             // The checkpoint was lost with the coordinator's disk before the plan arrived.
-            Member life = member;
-            world.in(world.random.nextInt(5) * MS, () -> {
-                if (alive && life.equals(member)) {
+            Member expectedMember = member;
+            world.schedule(world.random.nextInt(5) * MS, () -> {
+                if (alive && expectedMember.equals(member)) {
                     kill();
                 }
             });
@@ -685,7 +685,7 @@ final class SimWorker implements StepPort {
             world.partialLoads += fetched.cardinality() < world.values.buckets ? 1 : 0;
         }
         for (int b : all) {
-            once("load of bucket " + b + " from " + base + (states.contains(b) ? "" : ", weights alone"));
+            checkNotRepeated("load of bucket " + b + " from " + base + (states.contains(b) ? "" : ", weights alone"));
             onDevice(Activity.LOADING, world.durations.of(Operation.LOAD), () -> {
                 if (states.contains(b)) {
                     state.set(b, source.weight(b), source.moment(b));
@@ -716,18 +716,18 @@ final class SimWorker implements StepPort {
         if (world.sharedMemory
                 && id.node().equals(to.id.node())
                 && (item.kind() == ItemKind.GRADIENT || item.kind() == ItemKind.REDUCED)) {
-            sendPlace(to, generation, from, item);
+            sendReference(to, generation, from, item);
             return;
         }
         if (world.sharedMemory && id.node().equals(to.id.node()) && item.kind() == ItemKind.WEIGHTS) {
             sendSharedWeights(to, generation, from, item);
             return;
         }
-        Member life = member;
+        Member expectedMember = member;
         // State is copied immediately, because training does not wait for its receiver.
         long[] copy = item.kind() == ItemKind.STATE ? bytes(item) : null;
-        world.in(world.random.nextInt(2_000_000), () -> {
-            if (alive && life.equals(member) && machine.generation() == generation) {
+        world.schedule(world.random.nextInt(2_000_000), () -> {
+            if (alive && expectedMember.equals(member) && machine.generation() == generation) {
                 long[] bytes = copy == null ? bytes(item) : copy;
                 // In some schedules a state transfer takes longer than a step.
                 long longerNs = copy != null && world.slowCopies ? world.random.nextInt(300) * MS : 0;
@@ -735,7 +735,7 @@ final class SimWorker implements StepPort {
                 if (copy != null && to.alive && to.machine.phase() == StepMachine.Phase.CATCHING_UP) {
                     copy(to, generation + " " + peer + " " + item, longerNs, arrive);
                 } else {
-                    world.in(longerNs, arrive);
+                    world.schedule(longerNs, arrive);
                 }
             }
         });
@@ -745,12 +745,12 @@ final class SimWorker implements StepPort {
      * Transfers state to a member that is catching up. The receiver sees continuous progress, and repeated requests
      * during the transfer are ignored.
      */
-    private void copy(SimWorker to, String what, long longerNs, Runnable arrive) {
+    private void copy(SimWorker to, String transferKey, long longerNs, Runnable arrive) {
         long durationNs = world.durations.of(Operation.COPY) + longerNs;
-        if (copying.add(what)) {
+        if (copying.add(transferKey)) {
             to.receivingUntilNs = Math.max(to.receivingUntilNs, world.now() + durationNs);
-            world.in(durationNs, () -> {
-                copying.remove(what);
+            world.schedule(durationNs, () -> {
+                copying.remove(transferKey);
                 arrive.run();
             });
         }
@@ -760,12 +760,12 @@ final class SimWorker implements StepPort {
      * Sends a shared-memory reference. The receiver reads a reduced bucket during its update, and a root during its
      * sum.
      */
-    private void sendPlace(SimWorker to, long generation, int from, Item item) {
+    private void sendReference(SimWorker to, long generation, int from, Item item) {
         if (item.kind() == ItemKind.GRADIENT) {
-            Remote root = new Remote(ownRoots, edition, edition[0]);
+            Remote root = new Remote(ownRoots, version, version[0]);
             world.frame(slot, to.slot, () -> to.arriveRemote(generation, from, item, root));
         } else {
-            RemoteReduced bucket = new RemoteReduced(shared, sharedEditions, sharedEditions[item.bucket()]);
+            RemoteReduced bucket = new RemoteReduced(shared, sharedVersions, sharedVersions[item.bucket()]);
             world.frame(slot, to.slot, () -> to.arriveRemote(generation, from, item, bucket));
         }
     }
@@ -777,16 +777,16 @@ final class SimWorker implements StepPort {
     private void sendSharedWeights(SimWorker to, long generation, int from, Item item) {
         int b = item.bucket();
         if (sharedWeights[b] != state.weight(b)) {
-            weightEditions[b]++;
+            weightVersions[b]++;
             sharedWeights[b] = state.weight(b);
         }
-        RemoteReduced place = new RemoteReduced(sharedWeights, weightEditions, weightEditions[b]);
+        RemoteReduced reference = new RemoteReduced(sharedWeights, weightVersions, weightVersions[b]);
         world.frame(slot, to.slot, () -> {
-            if (place.intact(b)) {
-                to.arrive(generation, from, item, new long[] {place.memory[b]});
+            if (reference.intact(b)) {
+                to.arrive(generation, from, item, new long[] {reference.memory[b]});
             } else if (to.machine.generation() == generation && to.machine.claim(from, item)) {
-                world.moved++;
-                to.state.setWeight(b, place.memory[b]);
+                world.staleReads++;
+                to.state.setWeight(b, reference.memory[b]);
             }
         });
     }
@@ -795,8 +795,8 @@ final class SimWorker implements StepPort {
         int b = item.bucket();
         return switch (item.kind()) {
             case GRADIENT -> {
-                Place place = new Place(b, item.node());
-                yield new long[] {sums.containsKey(place) ? sums.get(place) : ownRoots.get(place)};
+                Place key = new Place(b, item.node());
+                yield new long[] {sums.containsKey(key) ? sums.get(key) : ownRoots.get(key)};
             }
             case REDUCED -> new long[] {ownReduced(b)};
             case WEIGHTS -> new long[] {state.weight(b)};
@@ -819,11 +819,11 @@ final class SimWorker implements StepPort {
             world.dropped++;
         } else if (machine.claim(from, item)) {
             if (!bucket.intact(item.bucket())) {
-                world.moved++;
+                world.staleReads++;
                 return;
             }
             sharing.clear(item.bucket());
-            elsewhere.put(item.bucket(), bucket);
+            remoteReduced.put(item.bucket(), bucket);
             machine.onItem(from, item, world.now());
         }
     }
@@ -848,7 +848,7 @@ final class SimWorker implements StepPort {
      * its other transfers.
      */
     private void arriveInParts(long generation, int from, Item item, long[] bytes) {
-        Member life = member;
+        Member expectedMember = member;
         Object transfer = new Object();
         partial.put(transfer, new Partial(generation, item));
         state.setWeight(item.bucket(), SimValues.mix(bytes[0]));
@@ -857,10 +857,10 @@ final class SimWorker implements StepPort {
             long[] older = {world.valuesOf(generation).weight(item.step() - 1, item.bucket())};
             arrive(generation, from, Item.weights(item.step() - 1, item.bucket()), older);
         }
-        world.in(
+        world.schedule(
                 world.random.nextInt(200) * MS,
                 () -> whenAwake(() -> {
-                    if (life.equals(member) && partial.remove(transfer) != null && machine.generation() == generation) {
+                    if (expectedMember.equals(member) && partial.remove(transfer) != null && machine.generation() == generation) {
                         store(generation, from, item, bytes);
                     }
                 }));
@@ -880,7 +880,7 @@ final class SimWorker implements StepPort {
                 inbox.put(new Place(b, item.node()), bytes[0]);
             }
             case REDUCED -> {
-                elsewhere.remove(b);
+                remoteReduced.remove(b);
                 keepReduced(b, bytes[0]);
             }
             case WEIGHTS -> {
@@ -890,7 +890,7 @@ final class SimWorker implements StepPort {
                         id + " received other weights than those of step " + item.step());
             }
             case STATE -> {
-                world.copiedMeanwhile += machine.phase() == StepMachine.Phase.STEPPING ? 1 : 0;
+                world.backgroundCopies += machine.phase() == StepMachine.Phase.STEPPING ? 1 : 0;
                 state.set(b, bytes[0], bytes[1]);
                 world.copies.written(member, b, item.step());
                 world.checkBits(
@@ -915,13 +915,13 @@ final class SimWorker implements StepPort {
     }
 
     @Override
-    public void ask(int peer, List<Item> missing) {
+    public void requestItems(int peer, List<Item> missing) {
         long generation = machine.generation();
         int from = machine.index();
         SimWorker to = peerOf(peer);
         world.frame(slot, to.slot, () -> {
             if (to.machine.generation() == generation) {
-                to.machine.onAsked(from, missing);
+                to.machine.onResendRequest(from, missing);
             }
         });
     }
@@ -932,15 +932,15 @@ final class SimWorker implements StepPort {
     }
 
     @Override
-    public void wantBlocks(long generation, long first, long last, LeafRange leaves) {
+    public void requestBlocks(long generation, long first, long last, LeafRange leaves) {
         for (long step = first; step <= last; step++) {
             for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                 if (!world.chance(0.02)) {
                     long wantedStep = step;
                     int wantedLeaf = leaf;
-                    Member life = member;
-                    world.in(MS + world.random.nextInt(10) * MS, () -> {
-                        if (alive && life.equals(member)) {
+                    Member expectedMember = member;
+                    world.schedule(MS + world.random.nextInt(10) * MS, () -> {
+                        if (alive && expectedMember.equals(member)) {
                             whenAwake(() -> {
                                 if (machine.generation() == generation) {
                                     machine.onBlock(wantedStep, wantedLeaf, world.now());
@@ -963,11 +963,11 @@ final class SimWorker implements StepPort {
             saved.put(b, new long[] {state.weight(b), state.moment(b)});
         }
         world.check(endSnapshot == null, id + " starts a snapshot while it writes another");
-        once("snapshot of step " + step + ", buckets " + Arrays.toString(buckets));
-        Member life = member;
+        checkNotRepeated("snapshot of step " + step + ", buckets " + Arrays.toString(buckets));
+        Member expectedMember = member;
         boolean[] ended = {false};
         Consumer<WorkerProtocol.PartReport> end = part -> {
-            if (alive && life.equals(member) && !ended[0]) {
+            if (alive && expectedMember.equals(member) && !ended[0]) {
                 ended[0] = true;
                 whenAwake(() -> {
                     endSnapshot = null;
@@ -977,28 +977,28 @@ final class SimWorker implements StepPort {
             }
         };
         RunId run = new RunId("sim");
-        endSnapshot = () -> end.accept(new WorkerProtocol.SaveFailed(run, life, generation, step, "cancelled"));
-        world.in(
+        endSnapshot = () -> end.accept(new WorkerProtocol.SaveFailed(run, expectedMember, generation, step, "cancelled"));
+        world.schedule(
                 world.durations.of(Operation.SNAPSHOT) + world.random.nextInt(200) * MS,
                 () -> end.accept(
-                        new WorkerProtocol.Saved(run, life, generation, step, appliedSteps, "", 0, List.of())));
+                        new WorkerProtocol.Saved(run, expectedMember, generation, step, appliedSteps, "", 0, List.of())));
     }
 
     @Override
     public void cancelSnapshot() {
         if (endSnapshot != null) {
-            world.in(MS, endSnapshot);
+            world.schedule(MS, endSnapshot);
         }
     }
 
     @Override
     public void report(StepNotice notice) {
-        Member life = member;
+        Member expectedMember = member;
         if (notice instanceof StepNotice.Computed || notice instanceof StepNotice.Waited) {
             // These notices are informational. They bypass the lossy link so that they consume no random numbers.
-            world.in(MS, () -> world.coordinator.notice(life, notice));
+            world.schedule(MS, () -> world.coordinator.notice(expectedMember, notice));
             return;
         }
-        world.message(slot, -1, () -> world.coordinator.notice(life, notice));
+        world.message(slot, -1, () -> world.coordinator.notice(expectedMember, notice));
     }
 }

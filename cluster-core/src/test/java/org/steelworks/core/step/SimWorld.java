@@ -25,11 +25,11 @@ final class SimWorld {
     private static final long FLAP_MS = 2000;
     private static final boolean TRACE = Long.getLong("steel.seed") != null;
     /** The duration of a long leaf, as a multiple of a normal step. */
-    static final int TIMES_AS_LONG = 50;
+    static final int LONG_LEAF_FACTOR = 50;
     /** The number of steps between long leaves. It exceeds the number needed to estimate the normal step time. */
-    private static final int BETWEEN_LONG = 7;
+    private static final int LONG_LEAF_INTERVAL = 7;
 
-    private static final int FEW = 50;
+    private static final int LONG_LEAVES_EVERY = 50;
     private static final int GROWING_EVERY = 5;
     /**
      * One in this many schedules draws its durations from the full range, which takes about 100 times as long to
@@ -57,15 +57,15 @@ final class SimWorld {
 
     final List<Decision> ledger = new ArrayList<>();
     /** The number of data changes not yet assigned a step. */
-    int dataWaiting;
+    int pendingDataChanges;
 
     DataPlace dataPlace = DataPlace.NONE;
     /** How many times all machines were replaced by ones with different numerics. */
-    int machines;
+    int hardwareVersion;
     /** The hardware version of the run's newest chapter. */
     int chapter;
     /** The last step before the newest chapter. */
-    long opening;
+    long chapterStartStep;
 
     /** The highest step that the ledger had reached when files were lost. */
     long lostThrough;
@@ -76,13 +76,13 @@ final class SimWorld {
 
     boolean ended;
     /** Whether some worker's state contains a flipped bit or was derived from one. */
-    boolean spoilt;
+    boolean corrupted;
     /** The number of injected bit flips. */
     int flips;
 
-    int healed;
+    int rollbacks;
     String failure;
-    int steppedBack;
+    int checkpointFallbacks;
     int stops;
     int suspends;
     /** The number of frames dropped because their generation differed from the receiver's. */
@@ -90,7 +90,7 @@ final class SimWorld {
     /** Whether workers read gradients in one another's memory instead of sending them. */
     final boolean sharedMemory;
     /** The number of shared-memory reads that found their data invalidated. */
-    int moved;
+    int staleReads;
     /** Whether the state of a bucket takes long to copy. */
     final boolean slowCopies;
     /** Sums that ended while the backward pass was running. */
@@ -98,7 +98,7 @@ final class SimWorld {
     /** The steps after which a chapter began. The new chapter does not run their missed validation. */
     private final Set<Long> chapterEnds = new HashSet<>();
     /** The number of bucket states received during training. */
-    int copiedMeanwhile;
+    int backgroundCopies;
     /** Loads on a machine that has only a part of the checkpoint. */
     int partialLoads;
     /** Roots that were added up before they left their machine. */
@@ -109,7 +109,7 @@ final class SimWorld {
     /** The worker whose device is ten times as slow as the others', or -1. */
     int slowSlot = -1;
     /** The workers reported as slow, each with the number of steps into its generation at which that happened. */
-    final Map<String, Long> named = new TreeMap<>();
+    final Map<String, Long> reportedSlow = new TreeMap<>();
     /** Whether some leaves take fifty times as long as others. */
     final boolean longLeaves;
 
@@ -121,7 +121,7 @@ final class SimWorld {
     /** The number of generations formed. */
     int generations;
     /** The number of validations that a stop interrupted and a later generation completed. */
-    int madeUp;
+    int resumedValidations;
     /** Whether it is an error when a worker does the same load, validation batch or snapshot twice. */
     boolean forbidsRepeats;
 
@@ -140,7 +140,7 @@ final class SimWorld {
     private final Set<Link> cut = new HashSet<>();
     private final Map<Integer, Long> cutUntil = new HashMap<>();
     private final double lossRate;
-    private final double doubleRate;
+    private final double duplicateRate;
     private final double faultRate;
     private final long faultsEndNs;
     private int poisonings;
@@ -168,13 +168,13 @@ final class SimWorld {
         SimWorld world = steady(seed, true);
         world.forbidsRepeats = true;
         for (int i = 0; i < 6; i++) {
-            world.in(world.sometime(i < 2 ? 300 : 3000), world.coordinator::feedMoved);
+            world.schedule(world.randomDelay(i < 2 ? 300 : 3000), world.coordinator::feedMoved);
         }
         return world;
     }
 
     /** Returns a random delay below {@code withinMs}, scaled to this schedule's operation durations. */
-    private long sometime(int withinMs) {
+    private long randomDelay(int withinMs) {
         return random.nextInt(withinMs) * MS * durations.stretch();
     }
 
@@ -186,9 +186,9 @@ final class SimWorld {
     }
 
     /** Creates a schedule whose only fault is a bit flip in one worker's memory. */
-    static SimWorld withAWrongBit(long seed) {
+    static SimWorld withBitFlip(long seed) {
         SimWorld world = undisturbed(seed);
-        world.in(world.random.nextInt(5000) * MS, world::flip);
+        world.schedule(world.random.nextInt(5000) * MS, world::flip);
         return world;
     }
 
@@ -199,12 +199,12 @@ final class SimWorld {
         int leaves = slots + random.nextInt(17 - slots);
         // few replicas, more buckets than workers, and late joiners: buckets have to move
         boolean growing = disturbed && !slow && seed % GROWING_EVERY == 2;
-        int few = growing ? (slots + 1) / 2 : slots;
-        replicas = 1 + random.nextInt(few);
-        minWorkers = allAtOnce ? slots : 1 + random.nextInt(few);
-        saveEveryNs = random.nextBoolean() ? 0 : (1 + sometime(1000));
-        int steps = 3 + random.nextInt(8) + ((disturbed && !growing) || slow ? 0 : BETWEEN_LONG);
-        longLeaves = !slow && (!disturbed || seed % FEW == 0);
+        int maxCount = growing ? (slots + 1) / 2 : slots;
+        replicas = 1 + random.nextInt(maxCount);
+        minWorkers = allAtOnce ? slots : 1 + random.nextInt(maxCount);
+        saveEveryNs = random.nextBoolean() ? 0 : (1 + randomDelay(1000));
+        int steps = 3 + random.nextInt(8) + ((disturbed && !growing) || slow ? 0 : LONG_LEAF_INTERVAL);
+        longLeaves = !slow && (!disturbed || seed % LONG_LEAVES_EVERY == 0);
         skipNonFinite = random.nextInt(4) > 0;
         values = new SimValues(
                 leaves,
@@ -215,7 +215,7 @@ final class SimWorld {
                 random.nextInt(10) == 0 && !allAtOnce ? 1 + random.nextInt(steps) : 0,
                 disturbed && seed % 7 == 3);
         lossRate = random.nextInt(3) * 0.02;
-        doubleRate = random.nextInt(3) * 0.02;
+        duplicateRate = random.nextInt(3) * 0.02;
         faultRate = 0.5 + random.nextDouble() * 3;
         faultsEndNs = disturbed ? (3 + random.nextInt(15)) * 1000L * MS * durations.stretch() : 0;
         sharedMemory = seed % 2 == 1;
@@ -225,7 +225,7 @@ final class SimWorld {
         for (int slot = 0; slot < slots; slot++) {
             SimWorker worker = new SimWorker(this, new WorkerId("host-" + random.nextInt(hosts), slot), slot);
             workers.add(worker);
-            in(random.nextInt(3000) * MS / (slot < minWorkers ? 10 : 1), worker::start);
+            schedule(random.nextInt(3000) * MS / (slot < minWorkers ? 10 : 1), worker::start);
         }
         coordinator.start();
         if (disturbed) {
@@ -236,45 +236,45 @@ final class SimWorld {
     /** Returns whether the range contains the step's long leaf. */
     boolean isLong(long step, LeafRange leaves) {
         int leaf = (int) (step * 31 % values.leaves);
-        return longLeaves && step % BETWEEN_LONG == 0 && leaf >= leaves.from() && leaf < leaves.to();
+        return longLeaves && step % LONG_LEAF_INTERVAL == 0 && leaf >= leaves.from() && leaf < leaves.to();
     }
 
     private void scheduleFaults() {
-        in(sometime(1500), this::fault);
+        schedule(randomDelay(1500), this::fault);
         scheduleFault();
         if (random.nextInt(8) == 0) {
-            in(sometime(3000), () -> {
+            schedule(randomDelay(3000), () -> {
                 count("stop");
                 coordinator.stop();
             });
         }
         if (random.nextInt(4) == 0) {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
-                in(sometime(6000), () -> {
+                schedule(randomDelay(6000), () -> {
                     count("suspend");
                     coordinator.suspend();
                 });
             }
         }
         if (random.nextInt(4) == 0) {
-            in(sometime(6000), () -> {
+            schedule(randomDelay(6000), () -> {
                 count("database away");
                 journalBackNs = nowNs + random.nextInt(60_000) * MS;
             });
         }
         if (random.nextInt(3) == 0) {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
-                in(sometime(5000), this::changeData);
+                schedule(randomDelay(5000), this::changeData);
             }
         }
         if (random.nextInt(5) == 0) {
             for (int i = 1 + random.nextInt(2); i > 0; i--) {
-                in(sometime(6000), this::replaceMachines);
+                schedule(randomDelay(6000), this::replaceMachines);
             }
         }
         if (random.nextInt(3) == 0) {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
-                in(sometime(5000), () -> {
+                schedule(randomDelay(5000), () -> {
                     count("feed moved");
                     coordinator.feedMoved();
                 });
@@ -286,19 +286,19 @@ final class SimWorld {
     private void replaceMachines() {
         if (!ended) {
             count("machines replaced");
-            machines++;
+            hardwareVersion++;
             workers.forEach(SimWorker::kill);
         }
     }
 
     /** Durably starts a chapter at the newest checkpoint and discards later steps. */
-    void beginChapter(int with) {
-        chapter = with;
-        opening = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
-        ledger.subList((int) opening, ledger.size()).clear();
-        chapterEnds.add(opening);
-        values = values.withChapterAfter(opening);
-        trace(() -> "chapter " + chapter + " begins behind step " + opening);
+    void beginChapter(int newHardwareVersion) {
+        chapter = newHardwareVersion;
+        chapterStartStep = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
+        ledger.subList((int) chapterStartStep, ledger.size()).clear();
+        chapterEnds.add(chapterStartStep);
+        values = values.withChapterAfter(chapterStartStep);
+        trace(() -> "chapter " + chapter + " begins behind step " + chapterStartStep);
     }
 
     /**
@@ -307,29 +307,29 @@ final class SimWorld {
      */
     void loseFiles() {
         lostThrough = Math.max(lostThrough, ledger.size());
-        long least = Math.max(opening, dataPlace.step());
-        long kept = Math.min(ledger.size(), least + random.nextLong(Math.max(1, ledger.size() + 1 - least)));
+        long minStep = Math.max(chapterStartStep, dataPlace.step());
+        long kept = Math.min(ledger.size(), minStep + random.nextLong(Math.max(1, ledger.size() + 1 - minStep)));
         ledger.subList((int) kept, ledger.size()).clear();
-        checkpoints.keySet().removeIf(step -> step > kept || (step > opening && random.nextInt(3) == 0));
+        checkpoints.keySet().removeIf(step -> step > kept || (step > chapterStartStep && random.nextInt(3) == 0));
         trace(() -> "files lost behind step " + kept + ", checkpoints left " + checkpoints.keySet());
     }
 
     /** Requests a data change in any phase of the run. The protocol treats added data and new mixture weights alike. */
     private void changeData() {
         count("data changed");
-        dataWaiting++;
+        pendingDataChanges++;
         coordinator.dataWaits();
     }
 
     /** Durably assigns the step after which all pending data changes take effect. */
-    void place(DataPlace asked) {
-        if (dataWaiting == 0) {
+    void commitDataChanges(DataPlace requested) {
+        if (pendingDataChanges == 0) {
             return;
         }
-        dataWaiting = 0;
-        long after = Math.max(Math.max(asked.step(), dataPlace.step()), ledger.size());
-        dataPlace = new DataPlace(after, asked.generation());
-        valuesBefore.putIfAbsent(asked.generation() - 1, values);
+        pendingDataChanges = 0;
+        long after = Math.max(Math.max(requested.step(), dataPlace.step()), ledger.size());
+        dataPlace = new DataPlace(after, requested.generation());
+        valuesBefore.putIfAbsent(requested.generation() - 1, values);
         values = values.withDataAfter(after);
         trace(() -> "data come in: " + dataPlace);
     }
@@ -391,38 +391,38 @@ final class SimWorld {
         return text.toString();
     }
 
-    void check(boolean holds, String what) {
-        if (!holds) {
-            throw new AssertionError(what + " at " + nowNs / MS + " ms: " + describe());
+    void check(boolean condition, String message) {
+        if (!condition) {
+            throw new AssertionError(message + " at " + nowNs / MS + " ms: " + describe());
         }
     }
 
     /** Like {@link #check}, but tolerates a mismatch while an injected bit flip is in effect. */
-    void checkBits(boolean holds, String what) {
-        check(holds || spoilt, what);
+    void checkBits(boolean condition, String message) {
+        check(condition || corrupted, message);
     }
 
     /** Injects a bit flip as soon as it would be detectable. */
     private void flip() {
         if (!ended && !workers.get(random.nextInt(slots)).flip()) {
-            in(20 * MS, this::flip);
+            schedule(20 * MS, this::flip);
         } else if (!ended) {
-            spoilt = true;
+            corrupted = true;
             flips++;
         }
     }
 
     /** Rolls back to the newest checkpoint at or before the last trusted step. */
-    void distrust(long trusted) {
-        check(spoilt, "the state is doubted though nothing is wrong with it");
-        check(ledger.size() - trusted <= 2L * values.science.weightsDigestEvery() + 1, "the doubt comes late");
+    void rollBackTo(long trusted) {
+        check(corrupted, "the state is doubted though nothing is wrong with it");
+        check(ledger.size() - trusted <= 2L * values.spec.weightsDigestEvery() + 1, "the doubt comes late");
         checkpoints.keySet().removeIf(step -> step > trusted);
-        opening = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
-        ledger.subList((int) opening, ledger.size()).clear();
-        healed++;
+        chapterStartStep = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
+        ledger.subList((int) chapterStartStep, ledger.size()).clear();
+        rollbacks++;
     }
 
-    void in(long delayNs, Runnable action) {
+    void schedule(long delayNs, Runnable action) {
         queue.add(new Event(nowNs + delayNs, order++, action));
     }
 
@@ -441,12 +441,12 @@ final class SimWorld {
         return nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : usualNs;
     }
 
-    boolean calm() {
+    boolean faultsEnded() {
         return nowNs >= faultsEndNs;
     }
 
     boolean chance(double rate) {
-        return !calm() && random.nextDouble() < rate;
+        return !faultsEnded() && random.nextDouble() < rate;
     }
 
     /** Sends a frame between workers. It may be dropped, duplicated, delayed or reordered. */
@@ -454,9 +454,9 @@ final class SimWorld {
         if (isCut(from, to) || chance(lossRate)) {
             return;
         }
-        in(frameDelay(), () -> deliver(to, delivery));
-        if (chance(doubleRate)) {
-            in(frameDelay() + random.nextInt(100) * MS, () -> deliver(to, delivery));
+        schedule(frameDelay(), () -> deliver(to, delivery));
+        if (chance(duplicateRate)) {
+            schedule(frameDelay() + random.nextInt(100) * MS, () -> deliver(to, delivery));
         }
     }
 
@@ -472,7 +472,7 @@ final class SimWorld {
         Link link = new Link(from, to);
         long at = Math.max(controlBusyUntil.getOrDefault(link, 0L), nowNs + 200_000 + random.nextInt(5_000_000)) + 1;
         controlBusyUntil.put(link, at);
-        in(at - nowNs, () -> deliver(to, delivery));
+        schedule(at - nowNs, () -> deliver(to, delivery));
     }
 
     private void deliver(int to, Runnable delivery) {
@@ -490,8 +490,8 @@ final class SimWorld {
     // ---- faults
 
     private void scheduleFault() {
-        in((long) (random.nextDouble() * 2000 * MS * durations.stretch() / faultRate) + MS, () -> {
-            if (!calm()) {
+        schedule((long) (random.nextDouble() * 2000 * MS * durations.stretch() / faultRate) + MS, () -> {
+            if (!faultsEnded()) {
                 fault();
                 scheduleFault();
             }
@@ -527,7 +527,7 @@ final class SimWorld {
             }
             case 8, 9 -> {
                 // A wrong gradient would go unnoticed in a step that is skipped anyway.
-                if (poisonings < 2 && values.badStep == 0) {
+                if (poisonings < 2 && values.nonFiniteStep == 0) {
                     count("not finite once");
                     poisonings++;
                     workers.get(slot).poison();
@@ -561,7 +561,7 @@ final class SimWorld {
                 count("link on and off");
                 List<Link> links = linksOf(slot);
                 cutFor(links, FLAP_MS * MS);
-                in(2 * FLAP_MS * MS, () -> cutFor(links, FLAP_MS * MS));
+                schedule(2 * FLAP_MS * MS, () -> cutFor(links, FLAP_MS * MS));
             }
             case 17 -> {
                 // Inject at most one: detection can take minutes of virtual time, and the timeout doubles after each.
@@ -646,7 +646,7 @@ final class SimWorld {
             cutUntil.merge(link.from, nowNs + forNs, Math::max);
             cutUntil.merge(link.to, nowNs + forNs, Math::max);
         }
-        in(forNs, () -> links.forEach(cut::remove));
+        schedule(forNs, () -> links.forEach(cut::remove));
     }
 
     /** Returns whether none of the worker's links was cut in the last {@code ns} nanoseconds. */

@@ -20,16 +20,16 @@ class StepProtocolSimulationTest {
 
     /** Models a prompt whose completions are very long. */
     @Test
-    void shouldBlameNobodyWhoseLeavesTakeFiftyTimesAsLong() {
-        int several = 0;
+    void shouldNotReportAWorkerAsSlowForOccasionalLongLeaves() {
+        int multiWorkerSchedules = 0;
         for (long seed = 0; seed < 200; seed++) {
             SimWorld world = SimWorld.undisturbed(seed);
             world.run();
-            several += world.slots > 1 ? 1 : 0;
+            multiWorkerSchedules += world.slots > 1 ? 1 : 0;
             assertThat(world.overdue).as("complaints with seed %s", seed).isZero();
-            assertThat(world.named).as("slow ones with seed %s", seed).isEmpty();
+            assertThat(world.reportedSlow).as("slow ones with seed %s", seed).isEmpty();
         }
-        assertThat(several).as("schedules in which one waits for another").isGreaterThan(100);
+        assertThat(multiWorkerSchedules).as("schedules in which one waits for another").isGreaterThan(100);
     }
 
     @Test
@@ -78,7 +78,7 @@ class StepProtocolSimulationTest {
     }
 
     private static void hangAfterSecondStep(SimWorld world, boolean wholeProcess, long[] hungNs) {
-        world.in(10_000_000, () -> {
+        world.schedule(10_000_000, () -> {
             if (world.ledger.size() < 2) {
                 hangAfterSecondStep(world, wholeProcess, hungNs);
                 return;
@@ -103,28 +103,28 @@ class StepProtocolSimulationTest {
     @Test
     @Faults(21)
     void shouldNameTheWorkerThatTheOthersWaitForAndNobodyElse() {
-        int named = 0;
+        int reported = 0;
         for (long seed = 0; seed < 200; seed++) {
             SimWorld world = SimWorld.withASlowWorker(seed);
             world.run();
             if (world.slots > 1) {
                 String slow = world.workers.get(0).id.toString();
-                assertThat(world.named.keySet()).as("seed %s", seed).isSubsetOf(slow);
-                assertThat(world.named.values()).as("seed %s", seed).allMatch(steps -> steps <= 16);
-                named += world.named.size();
+                assertThat(world.reportedSlow.keySet()).as("seed %s", seed).isSubsetOf(slow);
+                assertThat(world.reportedSlow.values()).as("seed %s", seed).allMatch(steps -> steps <= 16);
+                reported += world.reportedSlow.size();
             }
         }
-        assertThat(named).as("runs long enough for it").isGreaterThan(80);
+        assertThat(reported).as("runs long enough for it").isGreaterThan(80);
     }
 
     @Test
     @Faults(58)
     void shouldFindABitThatChangedByItselfAndGoBackBehindIt() {
-        Long only = Long.getLong("steel.seed");
+        Long fixedSeed = Long.getLong("steel.seed");
         int flips = 0;
-        for (long seed = only == null ? 0 : only; seed < (only == null ? 400 : only + 1); seed++) {
-            SimWorld world = SimWorld.withAWrongBit(seed);
-            if (world.values.badStep > 0) {
+        for (long seed = fixedSeed == null ? 0 : fixedSeed; seed < (fixedSeed == null ? 400 : fixedSeed + 1); seed++) {
+            SimWorld world = SimWorld.withBitFlip(seed);
+            if (world.values.nonFiniteStep > 0) {
                 // A step that is always non-finite is retried on each worker, and a bit flip would make their results
                 // disagree.
                 continue;
@@ -134,44 +134,44 @@ class StepProtocolSimulationTest {
             } catch (AssertionError e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
-            assertThat(world.healed).as("seed %s", seed).isEqualTo(world.flips);
+            assertThat(world.rollbacks).as("seed %s", seed).isEqualTo(world.flips);
             flips += world.flips;
         }
-        assertThat(only != null || flips > 100).as("%s bits changed", flips).isTrue();
+        assertThat(fixedSeed != null || flips > 100).as("%s bits changed", flips).isTrue();
     }
 
     @Test
     @Faults({1, 2, 3, 4, 5, 6, 7, 10, 11, 12, 13, 18, 19, 20, 25, 26, 28, 35, 37, 38, 39, 56, 57, 68, 70, 71})
     void shouldEndWithTheBitsOfAnUninterruptedRunInEverySchedule() {
-        Long only = Long.getLong("steel.seed");
+        Long fixedSeed = Long.getLong("steel.seed");
         long events = 0;
-        long steppedBack = 0;
+        long checkpointFallbacks = 0;
         long dropped = 0;
-        long moved = 0;
+        long staleReads = 0;
         long sums = 0;
         long bf16Sums = 0;
         long earlySums = 0;
-        long copiedMeanwhile = 0;
+        long backgroundCopies = 0;
         long movedBuckets = 0;
         long partialLoads = 0;
         long stops = 0;
-        long madeUp = 0;
+        long resumedValidations = 0;
         long suspends = 0;
         long notFinite = 0;
         int undisturbed = 0;
         Map<String, Integer> faults = new TreeMap<>();
-        for (long seed = only == null ? 0 : only; seed < (only == null ? SCHEDULES : only + 1); seed++) {
+        for (long seed = fixedSeed == null ? 0 : fixedSeed; seed < (fixedSeed == null ? SCHEDULES : fixedSeed + 1); seed++) {
             SimWorld world = new SimWorld(seed);
             run(world, seed);
-            madeUp += world.madeUp;
+            resumedValidations += world.resumedValidations;
             events += world.events;
-            steppedBack += world.steppedBack;
+            checkpointFallbacks += world.checkpointFallbacks;
             dropped += world.dropped;
-            moved += world.moved;
+            staleReads += world.staleReads;
             sums += world.sums;
             bf16Sums += world.values.bf16 && !world.faults.isEmpty() ? world.sums : 0;
             earlySums += world.earlySums;
-            copiedMeanwhile += world.copiedMeanwhile;
+            backgroundCopies += world.backgroundCopies;
             movedBuckets += world.copies.moved;
             partialLoads += world.partialLoads;
             stops += world.stops;
@@ -180,24 +180,24 @@ class StepProtocolSimulationTest {
             undisturbed += world.faults.isEmpty() ? 1 : 0;
             world.faults.forEach((fault, count) -> faults.merge(fault, count, Integer::sum));
         }
-        if (only == null) {
+        if (fixedSeed == null) {
             assertThat(events).as("events simulated").isGreaterThan(SCHEDULES * 100L);
-            assertThat(steppedBack)
+            assertThat(checkpointFallbacks)
                     .as("schedules that lost every holder of a bucket")
                     .isPositive();
             assertThat(dropped).as("frames of other generations").isPositive();
-            assertThat(moved).as("places read too late").isPositive();
+            assertThat(staleReads).as("places read too late").isPositive();
             assertThat(bf16Sums).as("bf16 sums of relays under faults").isPositive();
             assertThat(earlySums).as("sums during the backward pass").isPositive();
             assertThat(sums).as("roots added up before they left their machine").isPositive();
-            assertThat(copiedMeanwhile)
+            assertThat(backgroundCopies)
                     .as("buckets whose state was copied while steps went on")
                     .isGreaterThan(SCHEDULES / 2);
             assertThat(movedBuckets)
                     .as("copies freed after their bucket had moved")
                     .isGreaterThan(SCHEDULES / 2);
             assertThat(partialLoads).as("loads of a part of a checkpoint").isGreaterThan(SCHEDULES / 50);
-            assertThat(madeUp).as("validations that a stop cut short, made up").isPositive();
+            assertThat(resumedValidations).as("validations that a stop cut short, made up").isPositive();
             assertThat(stops).as("stops with a checkpoint, resumed").isPositive();
             assertThat(suspends)
                     .as("ends of the coordinator's node, gone on after")

@@ -28,17 +28,17 @@ final class FaultyWire implements AutoCloseable {
 
     private final ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
-    private final ByteArrayOutputStream seen = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream captured = new ByteArrayOutputStream();
 
-    /** @param at the number of bytes that pass before the fault */
-    FaultyWire(int targetPort, Fault fault, int at) throws IOException {
+    /** @param faultOffset the number of bytes that pass before the fault */
+    FaultyWire(int targetPort, Fault fault, int faultOffset) throws IOException {
         start(() -> {
             for (Fault next = fault; !server.isClosed(); next = Fault.NONE) {
                 Socket from = server.accept();
                 Socket to = new Socket(InetAddress.getLoopbackAddress(), targetPort);
                 sockets.addAll(List.of(from, to));
-                Fault now = next;
-                start(() -> forward(from, to, now, at));
+                Fault currentFault = next;
+                start(() -> forward(from, to, currentFault, faultOffset));
                 start(() -> {
                     try (from) {
                         to.getInputStream().transferTo(from.getOutputStream());
@@ -53,13 +53,13 @@ final class FaultyWire implements AutoCloseable {
     }
 
     /** Returns the bytes captured from senders. */
-    byte[] seen() {
-        return seen.toByteArray();
+    byte[] captured() {
+        return captured.toByteArray();
     }
 
-    private void forward(Socket from, Socket to, Fault fault, int at) throws IOException {
+    private void forward(Socket from, Socket to, Fault fault, int faultOffset) throws IOException {
         InputStream in = from.getInputStream();
-        pass(in, to, fault == Fault.NONE ? Long.MAX_VALUE : at, 0);
+        pass(in, to, fault == Fault.NONE ? Long.MAX_VALUE : faultOffset, 0);
         switch (fault) {
             case NONE, STALL -> {}
             case SLOW -> pass(in, to, Long.MAX_VALUE, 40_000_000);
@@ -68,7 +68,7 @@ final class FaultyWire implements AutoCloseable {
                 to.close();
             }
             case FLIP -> to.getOutputStream().write(in.read() ^ 4);
-            case REPEAT -> to.getOutputStream().write(seen(), Handshake.REQUEST, at - Handshake.REQUEST);
+            case REPEAT -> to.getOutputStream().write(captured(), Handshake.REQUEST, faultOffset - Handshake.REQUEST);
         }
         if (fault == Fault.FLIP || fault == Fault.REPEAT) {
             pass(in, to, Long.MAX_VALUE, 0);
@@ -82,7 +82,7 @@ final class FaultyWire implements AutoCloseable {
             if (read < 0) {
                 return;
             }
-            seen.write(buffer, 0, read);
+            captured.write(buffer, 0, read);
             to.getOutputStream().write(buffer, 0, read);
             left -= read;
             LockSupport.parkNanos(pauseNs);

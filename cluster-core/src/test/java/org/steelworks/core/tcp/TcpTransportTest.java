@@ -36,18 +36,18 @@ import org.steelworks.core.testkit.InterruptAfter;
 class TcpTransportTest {
     private static final int STREAM = 7;
     /** Two whole records and a part of a third. */
-    private static final int ITEM = 600_001;
+    private static final int ITEM_BYTES = 600_001;
 
     private final List<AutoCloseable> open = new ArrayList<>();
-    private final List<End> ends = new ArrayList<>();
+    private final List<End> endpoints = new ArrayList<>();
     private final List<TcpLink> links = new ArrayList<>();
     private final List<Boolean> delivered = new ArrayList<>();
     private long skippedNs;
 
     @AfterEach
     void closeAll() throws Exception {
-        for (AutoCloseable one : open) {
-            one.close();
+        for (AutoCloseable resource : open) {
+            resource.close();
         }
     }
 
@@ -56,7 +56,7 @@ class TcpTransportTest {
     void shouldCarryItemsOfAnyLengthOnSeveralThreadsAndSkipUnwantedOnes(String secret) throws IOException {
         End receiver = new End(secret, 3);
         TcpLink link = opened(new End(secret, 3), receiver.port);
-        int[] lengths = {0, 1, RecordSeal.TAG, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM};
+        int[] lengths = {0, 1, RecordSeal.TAG, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM_BYTES};
 
         for (int i = 0; i < lengths.length; i++) {
             send(link, key(-1 - i), bytes(lengths[i], 99));
@@ -85,20 +85,20 @@ class TcpTransportTest {
         "a, REPEAT, 262400",
         "a, STALL, 300000"
     })
-    void shouldCompleteNothingOnABrokenConnectionAndThenConnectAgain(String secret, Fault fault, int at)
+    void shouldCompleteNothingOnABrokenConnectionAndThenConnectAgain(String secret, Fault fault, int faultOffset)
             throws IOException {
         End receiver = new End(secret, 1);
-        TcpLink link = opened(new End(secret, 1), wire(receiver, fault, at).port());
+        TcpLink link = opened(new End(secret, 1), wire(receiver, fault, faultOffset).port());
 
-        send(link, key(1), bytes(ITEM, 1));
+        send(link, key(1), bytes(ITEM_BYTES, 1));
         await(() -> !delivered.isEmpty() && !receiver.transport.isReceiving(key(1)));
 
         assertThat(delivered).containsExactly(false);
         assertThat(receiver.complete).isEmpty();
         await(link::isOpen);
-        send(link, key(1), bytes(ITEM, 1));
+        send(link, key(1), bytes(ITEM_BYTES, 1));
         await(() -> !receiver.complete.isEmpty());
-        assertThat(receiver.complete).containsExactly(Map.entry(key(1), bytes(ITEM, 1)));
+        assertThat(receiver.complete).containsExactly(Map.entry(key(1), bytes(ITEM_BYTES, 1)));
     }
 
     @Test
@@ -124,18 +124,18 @@ class TcpTransportTest {
         await(() -> !receiver.complete.isEmpty());
         receiver.complete.clear();
 
-        socket(receiver).getOutputStream().write(wire.seen());
+        socket(receiver).getOutputStream().write(wire.captured());
         await(() -> receiver.refusals() == 1);
 
         assertThat(receiver.complete).isEmpty();
-        assertThat(new String(wire.seen(), StandardCharsets.ISO_8859_1)).doesNotContain("gradient");
+        assertThat(new String(wire.captured(), StandardCharsets.ISO_8859_1)).doesNotContain("gradient");
     }
 
     @ParameterizedTest
     @CsvSource({"a, b, 7", "a, '', 7", "'', a, 7", "a, a, 8"})
-    void shouldRefuseAnotherKeyOrWorkerAndSayWhy(String ofReceiver, String ofSender, int stream) throws IOException {
-        End receiver = new End(ofReceiver, 1);
-        TcpLink link = new End(ofSender, 1).transport.link("127.0.0.1:" + receiver.port, stream, 1);
+    void shouldRefuseAnotherKeyOrWorkerAndSayWhy(String receiverSecret, String senderSecret, int stream) throws IOException {
+        End receiver = new End(receiverSecret, 1);
+        TcpLink link = new End(senderSecret, 1).transport.link("127.0.0.1:" + receiver.port, stream, 1);
         links.add(link);
         skippedNs += TimeUnit.SECONDS.toNanos(3);
 
@@ -219,15 +219,15 @@ class TcpTransportTest {
         End receiver = new End("", 1);
         TcpLink slow = opened(new End("", 1), wire(receiver, Fault.SLOW, 1000).port());
         TcpLink fast = opened(new End("", 1), receiver.port);
-        FrameKey ofOther = FrameKey.weights(1, 1, 1, 5, 1);
+        FrameKey otherSenderKey = FrameKey.weights(1, 1, 1, 5, 1);
         send(slow, key(1), bytes(100_000, 1));
         await(() -> receiver.transport.isReceiving(key(1)));
-        send(fast, ofOther, bytes(100_000, 1));
+        send(fast, otherSenderKey, bytes(100_000, 1));
         await(() -> fast.queued() == 0);
-        assertThat(receiver.given).containsOnlyKeys(key(1));
+        assertThat(receiver.granted).containsOnlyKeys(key(1));
 
         receiver.transport.abandon(key -> true);
-        ByteBuffer memory = receiver.given.get(key(1)).put(0, new byte[100_000]);
+        ByteBuffer memory = receiver.granted.get(key(1)).put(0, new byte[100_000]);
         await(() -> slow.queued() == 0);
 
         assertThat(memory).isEqualTo(ByteBuffer.allocate(100_000));
@@ -240,10 +240,10 @@ class TcpTransportTest {
         End receiver = new End(secret, 1);
         TcpLink link = opened(new End(secret, 1), receiver.port);
         Random random = new Random(3);
-        byte[] zeros = new byte[ITEM];
+        byte[] zeros = new byte[ITEM_BYTES];
         for (int bucket = 0; bucket < 30; bucket++) {
             await(link::isOpen);
-            ByteBuffer memory = bytes(ITEM, bucket);
+            ByteBuffer memory = bytes(ITEM_BYTES, bucket);
             send(link, key(bucket), memory);
             LockSupport.parkNanos(random.nextInt(400_000));
             link.cancel(key -> true);
@@ -253,12 +253,12 @@ class TcpTransportTest {
         await(() -> {
             skippedNs += TimeUnit.MINUTES.toNanos(1);
             if (link.isOpen() && !link.has(key(30))) {
-                send(link, key(30), bytes(ITEM, 30));
+                send(link, key(30), bytes(ITEM_BYTES, 30));
             }
             return receiver.complete.containsKey(key(30));
         });
 
-        receiver.complete.forEach((key, memory) -> assertThat(memory).isEqualTo(bytes(ITEM, key.bucket())));
+        receiver.complete.forEach((key, memory) -> assertThat(memory).isEqualTo(bytes(ITEM_BYTES, key.bucket())));
     }
 
     @Test
@@ -269,7 +269,7 @@ class TcpTransportTest {
 
         // larger than the socket buffers, which fill while this thread grants no memory
         send(link, state, ByteBuffer.allocateDirect(48 << 20));
-        send(link, key(2), bytes(ITEM, 2));
+        send(link, key(2), bytes(ITEM_BYTES, 2));
         await(() -> receiver.complete.size() == 2);
 
         assertThat(receiver.complete.keySet()).containsExactly(key(2), state);
@@ -288,8 +288,8 @@ class TcpTransportTest {
         assertThat(receiver.complete.get(key(1))).isEqualTo(bytes(10, 1));
     }
 
-    private FaultyWire wire(End to, Fault fault, int at) throws IOException {
-        FaultyWire wire = new FaultyWire(to.port, fault, at);
+    private FaultyWire wire(End to, Fault fault, int faultOffset) throws IOException {
+        FaultyWire wire = new FaultyWire(to.port, fault, faultOffset);
         open.add(wire);
         return wire;
     }
@@ -316,7 +316,7 @@ class TcpTransportTest {
         while (!condition.getAsBoolean()) {
             assertThat(System.nanoTime() - deadlineNs).as("waiting for 30 s").isNegative();
             LockSupport.parkNanos(1_000_000);
-            ends.forEach(end -> end.transport.doWork());
+            endpoints.forEach(end -> end.transport.doWork());
             links.forEach(link -> link.doWork(nowNs()));
         }
     }
@@ -354,7 +354,7 @@ class TcpTransportTest {
     }
 
     private final class End implements TcpSink {
-        final Map<FrameKey, ByteBuffer> given = new HashMap<>();
+        final Map<FrameKey, ByteBuffer> granted = new HashMap<>();
         final Map<FrameKey, ByteBuffer> complete = new LinkedHashMap<>();
         final int port;
         final TcpTransport transport;
@@ -373,7 +373,7 @@ class TcpTransportTest {
                             "127.0.0.1:" + port, STREAM, threads, 64, () -> secrets, TcpTransportTest.this::nowNs),
                     this);
             open.add(transport);
-            ends.add(this);
+            endpoints.add(this);
         }
 
         long refusals() {
@@ -385,7 +385,7 @@ class TcpTransportTest {
         public ByteBuffer destination(FrameKey key, int totalLength) {
             return key.bucket() < 0
                     ? null
-                    : given.compute(key, (same, before) -> ByteBuffer.allocateDirect(totalLength));
+                    : granted.compute(key, (same, before) -> ByteBuffer.allocateDirect(totalLength));
         }
 
         @Override

@@ -49,7 +49,7 @@ class WrongRecordTest implements Fuzzed, TcpSink {
         try {
             for (WrongInputs reader : readers) {
                 completed.set(0);
-                reader.give(200, random);
+                reader.run(200, random);
                 assertThat(completed).hasValueGreaterThanOrEqualTo(2);
             }
         } finally {

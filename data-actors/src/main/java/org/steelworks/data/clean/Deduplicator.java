@@ -14,5 +14,5 @@ public non-sealed interface Deduplicator extends Operator {
     /** Computes the signature, which depends only on {@code text}. */
     long[] signature(String text);
 
-    Likeness likeness();
+    Likeness similarity();
 }

@@ -9,20 +9,20 @@ public non-sealed interface Filter extends Operator {
     double measure(String text);
 
     /** The statistic and the decision for {@code text}. */
-    default Verdict judge(String text) {
-        return range().judge(measure(text));
+    default Verdict evaluate(String text) {
+        return range().evaluate(measure(text));
     }
 
     /**
-     * Like {@link #judge}, but updates no counters. Used to collect statistics for a text that another filter has
+     * Like {@link #evaluate}, but updates no counters. Used to collect statistics for a text that another filter has
      * dropped.
      */
-    default Verdict look(String text) {
-        return judge(text);
+    default Verdict evaluateUncounted(String text) {
+        return evaluate(text);
     }
 
     /** The length below which text files are split for this filter, in characters. */
-    default int longestDocument() {
+    default int maxDocumentChars() {
         return Integer.MAX_VALUE;
     }
 }

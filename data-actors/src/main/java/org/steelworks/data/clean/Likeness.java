@@ -16,25 +16,25 @@ public sealed interface Likeness {
      */
     record Near(int blocks, int distance) implements Likeness {
         /** Limits the number of block combinations, since each needs a sort. */
-        private static final long MOST_SETS = 10_000;
+        private static final long MAX_COMBINATIONS = 10_000;
 
         public Near {
             if (distance < 0 || blocks <= distance || blocks > Long.SIZE) {
                 throw new IllegalArgumentException("num_blocks " + blocks + " and hamming_distance " + distance
                         + " do not fit: num_blocks must be above hamming_distance and at most 64");
             }
-            if (sets(blocks, distance) > MOST_SETS) {
+            if (combinations(blocks, distance) > MAX_COMBINATIONS) {
                 throw new IllegalArgumentException("num_blocks " + blocks + " and hamming_distance " + distance
-                        + " give more than " + MOST_SETS + " sets of blocks; use fewer blocks");
+                        + " give more than " + MAX_COMBINATIONS + " sets of blocks; use fewer blocks");
             }
         }
 
-        private static double sets(int blocks, int distance) {
-            double sets = 1;
+        private static double combinations(int blocks, int distance) {
+            double combinations = 1;
             for (int i = 1; i <= distance; i++) {
-                sets = sets * (blocks - distance + i) / i;
+                combinations = combinations * (blocks - distance + i) / i;
             }
-            return sets;
+            return combinations;
         }
     }
 

@@ -10,8 +10,8 @@ public interface ModelFile {
      * Describes in a sentence how the file has changed since it was loaded, or returns empty if it has not. The content
      * is read only if the metadata suggests a change. Replacing the file with an identical copy is not a change.
      */
-    Optional<String> change();
+    Optional<String> detectChange();
 
-    /** Like {@link #change}, but always reads the whole file. */
-    Optional<String> changeOfContent();
+    /** Like {@link #detectChange}, but always reads the whole file. */
+    Optional<String> detectContentChange();
 }

@@ -39,14 +39,14 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
 
     /** Describes the first model file that has changed since the operators were created, if any. */
     public Optional<String> changedModel() {
-        return models.stream().map(ModelFile::change).flatMap(Optional::stream).findFirst();
+        return models.stream().map(ModelFile::detectChange).flatMap(Optional::stream).findFirst();
     }
 
     /** The length below which text files are split for the filters, in characters. */
-    public int longestDocument() {
+    public int maxDocumentChars() {
         return operators.stream()
                 .filter(Filter.class::isInstance)
-                .mapToInt(filter -> ((Filter) filter).longestDocument())
+                .mapToInt(filter -> ((Filter) filter).maxDocumentChars())
                 .min()
                 .orElse(Integer.MAX_VALUE);
     }
@@ -114,7 +114,7 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
             public void mapped(int operator, Document document, String before, String after) {}
 
             @Override
-            public void judged(int operator, Document document, String text, Verdict verdict) {}
+            public void evaluated(int operator, Document document, String text, Verdict verdict) {}
         };
 
         /**
@@ -125,7 +125,7 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
         void mapped(int operator, Document document, String before, String after);
 
         /** Called when a filter has evaluated a text. */
-        void judged(int operator, Document document, String text, Verdict verdict);
+        void evaluated(int operator, Document document, String text, Verdict verdict);
     }
 
     /** Runs the operators on {@code document} until one drops it. */
@@ -154,13 +154,13 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
                     text = mapped;
                 }
             } else if (operator instanceof Filter filter) {
-                Verdict verdict = filter.judge(text);
-                observer.judged(i, document, text, verdict);
+                Verdict verdict = filter.evaluate(text);
+                observer.evaluated(i, document, text, verdict);
                 stats.put(verdict.statistic(), verdict.value());
                 labels.putAll(verdict.labels());
                 if (!verdict.keep()) {
                     if (allStatistics) {
-                        look(text, i + 1, stats, labels);
+                        addRemainingStats(text, i + 1, stats, labels);
                     }
                     return new Dropped(withText(document, text), filter.name(), verdict, stats, labels);
                 }
@@ -171,10 +171,10 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
         return new Kept(withText(document, text), stats, labels, changedBy, signatures);
     }
 
-    private void look(String text, int from, Map<String, Double> stats, Map<String, String> labels) {
+    private void addRemainingStats(String text, int from, Map<String, Double> stats, Map<String, String> labels) {
         for (int i = from; i < operators.size() && !(operators.get(i) instanceof Mapper); i++) {
             if (operators.get(i) instanceof Filter filter) {
-                Verdict verdict = filter.look(text);
+                Verdict verdict = filter.evaluateUncounted(text);
                 stats.put(verdict.statistic(), verdict.value());
                 labels.putAll(verdict.labels());
             }

@@ -18,7 +18,7 @@ public record StatisticRange(String statistic, String minName, double min, Strin
     }
 
     /** The decision for a value. */
-    public Verdict judge(double value) {
+    public Verdict evaluate(double value) {
         if (value < min) {
             return new Verdict(
                     false,

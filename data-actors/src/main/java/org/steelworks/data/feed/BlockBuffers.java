@@ -33,12 +33,12 @@ final class BlockBuffers {
     }
 
     /** Returns a cleared buffer, or null if all are in use. */
-    ByteBuffer take() {
+    ByteBuffer acquire() {
         ByteBuffer buffer = free.pollFirst();
         return buffer == null ? null : buffer.clear();
     }
 
-    void giveBack(ByteBuffer buffer) {
+    void release(ByteBuffer buffer) {
         free.addFirst(buffer);
     }
 }

@@ -35,7 +35,7 @@ final class FeedDuty implements Agent, ChunkSink {
             new CreditFrame(new LeafRange(0, 0), 0, 0).encode().capacity();
 
     /** The driver frees the port of a silent client within its {@code client-timeout}, 10 s unless set. */
-    private static final long REOPEN_WITHIN_NS = 12_000_000_000L;
+    private static final long REOPEN_TIMEOUT_NS = 12_000_000_000L;
 
     private static final long REOPEN_PAUSE_NS = 200_000_000L;
 
@@ -43,23 +43,23 @@ final class FeedDuty implements Agent, ChunkSink {
     private final FeedLimits limits;
     private final LeafReader reader;
     private final FeedCounters counters;
-    private final Function<ChunkSink, DataPlane> open;
+    private final Function<ChunkSink, DataPlane> planeFactory;
     private final Map<Long, FeedRun> runs = new HashMap<>();
     private final Map<Long, Failure> failures = new HashMap<>();
     private volatile DataPlane plane;
     private FeedPeers peers;
-    private String end = "the feed of this node was closed; start its node again";
+    private String shutdownReason = "the feed of this node was closed; start its node again";
 
     /** A data error that stopped a run. */
     private record Failure(BlockSource source, String reason) {}
 
-    FeedDuty(Function<ChunkSink, DataPlane> open, FeedInbox inbox, FeedLimits limits, FeedCounters counters) {
+    FeedDuty(Function<ChunkSink, DataPlane> planeFactory, FeedInbox inbox, FeedLimits limits, FeedCounters counters) {
         this.inbox = inbox;
         this.limits = limits;
         this.reader = new LeafReader(limits.readers());
         this.counters = counters;
-        this.open = open;
-        this.plane = open.apply(this);
+        this.planeFactory = planeFactory;
+        this.plane = planeFactory.apply(this);
         this.peers = new FeedPeers(plane);
     }
 
@@ -73,10 +73,10 @@ final class FeedDuty implements Agent, ChunkSink {
             return work();
         } catch (RuntimeException | Error e) {
             String cause = e instanceof DataPlaneLost ? e.getMessage() : e.toString();
-            end = "the feed of this node ended: " + cause;
+            shutdownReason = "the feed of this node ended: " + cause;
             List<FeedRun> served = new ArrayList<>(runs.values());
             runs.clear();
-            served.forEach(run -> run.failed().accept(end));
+            served.forEach(run -> run.failed().accept(shutdownReason));
             throw new AgentTerminationException(e);
         }
     }
@@ -88,24 +88,24 @@ final class FeedDuty implements Agent, ChunkSink {
         } catch (DataPlaneLost lost) {
             runs.values().forEach(FeedRun::retire);
             plane.close();
-            plane = reopened(lost);
+            plane = reopen(lost);
             peers = new FeedPeers(plane);
             List<FeedRun> served = new ArrayList<>(runs.values());
             runs.clear();
-            served.forEach(run -> enter(run.order(), run.failed(), null));
+            served.forEach(run -> startRun(run.order(), run.failed(), null));
             LOG.warn("the feed lost its media driver, for example because its process was paused, and has "
                     + "reconnected");
             return 1;
         }
     }
 
-    private DataPlane reopened(DataPlaneLost lost) {
+    private DataPlane reopen(DataPlaneLost lost) {
         long lostNs = System.nanoTime();
         while (true) {
             try {
-                return open.apply(this);
+                return planeFactory.apply(this);
             } catch (DataPlaneLost again) {
-                if (System.nanoTime() - lostNs > REOPEN_WITHIN_NS
+                if (System.nanoTime() - lostNs > REOPEN_TIMEOUT_NS
                         || Thread.currentThread().isInterrupted()) {
                     lost.addSuppressed(again);
                     throw lost;
@@ -130,62 +130,62 @@ final class FeedDuty implements Agent, ChunkSink {
 
     private void serve(FeedOrder order, Consumer<String> failed) {
         long tag = order.run().tag();
-        FeedRun present = runs.get(tag);
+        FeedRun current = runs.get(tag);
         Failure failure = failures.get(tag);
         if (failure != null && failure.source() == order.source()) {
             failed.accept(failure.reason());
-        } else if (present != null && !present.order().run().equals(order.run())) {
+        } else if (current != null && !current.order().run().equals(order.run())) {
             failed.accept("run " + order.run() + " has the same tag as run "
-                    + present.order().run() + ", which is being fed: give it another name");
-        } else if (present == null || present.order().generation() < order.generation()) {
+                    + current.order().run() + ", which is being fed: give it another name");
+        } else if (current == null || current.order().generation() < order.generation()) {
             failures.remove(tag);
-            enter(order, failed, present);
+            startRun(order, failed, current);
         }
     }
 
-    private void enter(FeedOrder order, Consumer<String> failed, FeedRun present) {
+    private void startRun(FeedOrder order, Consumer<String> failed, FeedRun current) {
         long tag = order.run().tag();
         try {
             plane.cancelOlder(tag, order.generation());
-            FeedRun next = new FeedRun(order, failed, limits, counters, buffers(order, present), reader);
-            peers.take(order.members(), order.endpoints());
+            FeedRun next = new FeedRun(order, failed, limits, counters, buffers(order, current), reader);
+            peers.acquire(order.members(), order.endpoints());
             runs.put(tag, next);
         } catch (IllegalArgumentException | OutOfMemoryError e) {
-            leave(tag);
+            removeRun(tag);
             failed.accept("generation " + order.generation() + " of run " + order.run() + " cannot be fed: "
                     + e.getMessage());
             return;
         }
         plane.accept(tag, order.generation());
-        if (present != null) {
-            present.retire();
-            peers.giveBack(present.order().members());
+        if (current != null) {
+            current.retire();
+            peers.release(current.order().members());
         }
         LOG.info("feeding generation {} of run {} to {}", order.generation(), order.run(), order.members());
     }
 
-    private BlockBuffers buffers(FeedOrder order, FeedRun present) {
-        if (present != null && present.buffers().bytes() == order.leafBytes()) {
-            return present.buffers();
+    private BlockBuffers buffers(FeedOrder order, FeedRun current) {
+        if (current != null && current.buffers().bytes() == order.leafBytes()) {
+            return current.buffers();
         }
         return new BlockBuffers(limits.buffersOf(order.leafBytes()), order.leafBytes());
     }
 
     private void stop(FeedInbox.Stop stop) {
-        FeedRun present = runs.get(stop.run().tag());
-        if (present == null || present.order().run().equals(stop.run())) {
-            leave(stop.run().tag());
+        FeedRun current = runs.get(stop.run().tag());
+        if (current == null || current.order().run().equals(stop.run())) {
+            removeRun(stop.run().tag());
             failures.remove(stop.run().tag());
         }
         stop.done().complete(null);
     }
 
-    private void leave(long tag) {
+    private void removeRun(long tag) {
         plane.leave(tag);
-        FeedRun left = runs.remove(tag);
-        if (left != null) {
-            left.retire();
-            peers.giveBack(left.order().members());
+        FeedRun removed = runs.remove(tag);
+        if (removed != null) {
+            removed.retire();
+            peers.release(removed.order().members());
         }
     }
 
@@ -203,7 +203,7 @@ final class FeedDuty implements Agent, ChunkSink {
         }
         for (FeedRun run : unreadable) {
             long tag = run.order().run().tag();
-            leave(tag);
+            removeRun(tag);
             run.failed().accept(failures.get(tag).reason());
         }
         return sent + unreadable.size();
@@ -213,14 +213,14 @@ final class FeedDuty implements Agent, ChunkSink {
     public ByteBuffer destination(FrameKey key, int totalLength) {
         FeedRun run = runs.get(key.runTag());
         boolean wanted =
-                key.kind() == FrameKind.CREDIT && totalLength == CREDIT_BYTES && run != null && run.concerns(key);
+                key.kind() == FrameKind.CREDIT && totalLength == CREDIT_BYTES && run != null && run.isFromMember(key);
         return wanted ? ByteBuffer.allocate(CREDIT_BYTES) : null;
     }
 
     @Override
     public void onComplete(FrameKey key, ByteBuffer memory) {
         FeedRun run = runs.get(key.runTag());
-        if (run != null && run.concerns(key)) {
+        if (run != null && run.isFromMember(key)) {
             CreditFrame.decode(memory)
                     .ifPresentOrElse(
                             credit -> run.onCredit(key.sender(), credit), () -> counters.add(Counter.SENSELESS));
@@ -236,7 +236,7 @@ final class FeedDuty implements Agent, ChunkSink {
     public void onClose() {
         runs.clear();
         reader.close();
-        inbox.end(end);
+        inbox.end(shutdownReason);
         plane.close();
     }
 }

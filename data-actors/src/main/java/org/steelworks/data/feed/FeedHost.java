@@ -28,10 +28,10 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     public static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "feed-hosts");
 
     /** Far more runs than train at once. */
-    static final int MOST_RUNS = 64;
+    static final int MAX_RUNS = 64;
 
     /** Workers keep training, and need data, while another control node takes over their run. */
-    private static final Duration SUCCESSOR_WITHIN = Duration.ofMinutes(1);
+    private static final Duration FAILOVER_GRACE = Duration.ofMinutes(1);
 
     /** A message to a host. */
     public sealed interface Command permits Feed, Over, AskerGone {}
@@ -46,11 +46,11 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
 
     private record Over(RunId run) implements Command {}
 
-    private record AskerGone(RunId run, ActorRef<ShardSupervisor.Answer> asker) implements Command {}
+    private record AskerGone(RunId run, ActorRef<ShardSupervisor.Answer> requester) implements Command {}
 
     private static final class Held {
         private final ActorRef<ShardSupervisor.Command> supervisor;
-        private final ActorRef<ShardSupervisor.Answer> asker;
+        private final ActorRef<ShardSupervisor.Answer> requester;
         private long fence;
         /** The request to serve once the current supervisor, which is already stopping, has terminated. */
         private Feed next;
@@ -61,7 +61,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
 
         Held(ActorRef<ShardSupervisor.Command> supervisor, Feed feed) {
             this.supervisor = supervisor;
-            this.asker = feed.replyTo();
+            this.requester = feed.replyTo();
             this.fence = feed.fence();
         }
 
@@ -76,7 +76,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     private final FeedAgent agent;
     private final ShardCopies copies;
     private final String node;
-    private final Map<RunId, Held> held = new HashMap<>();
+    private final Map<RunId, Held> runs = new HashMap<>();
 
     /**
      * Creates a host.
@@ -84,18 +84,18 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
      * @param agent the node's feed agent, which outlives the actor
      * @param copies locates the shards on this node
      * @param node the node's name
-     * @param forAll whether to register with the receptionist and serve any run in the cluster
+     * @param register whether to register with the receptionist and serve any run in the cluster
      */
-    public static Behavior<Command> create(FeedAgent agent, ShardCopies copies, String node, boolean forAll) {
-        return Behaviors.setup(context -> new FeedHost(context, agent, copies, node, forAll));
+    public static Behavior<Command> create(FeedAgent agent, ShardCopies copies, String node, boolean register) {
+        return Behaviors.setup(context -> new FeedHost(context, agent, copies, node, register));
     }
 
-    private FeedHost(ActorContext<Command> context, FeedAgent agent, ShardCopies copies, String node, boolean forAll) {
+    private FeedHost(ActorContext<Command> context, FeedAgent agent, ShardCopies copies, String node, boolean register) {
         super(context);
         this.agent = agent;
         this.copies = copies;
         this.node = node;
-        if (forAll) {
+        if (register) {
             context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
         }
     }
@@ -104,24 +104,24 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Feed.class, this::onFeed)
-                .onMessage(Over.class, this::onOver)
-                .onMessage(AskerGone.class, this::onAskerGone)
+                .onMessage(Over.class, this::onSupervisorStopped)
+                .onMessage(AskerGone.class, this::onRequesterTerminated)
                 .build();
     }
 
     private Behavior<Command> onFeed(Feed feed) {
         RunId run = feed.request().run();
-        Held present = held.get(run);
-        if (present == null) {
+        Held current = runs.get(run);
+        if (current == null) {
             begin(feed);
-        } else if (present.asker.equals(feed.replyTo()) && !present.ending) {
-            present.supervisor.tell(new ShardSupervisor.Open(feed.request(), feed.replyTo()));
-        } else if (feed.fence() < present.fence && (!present.orphan || present.next != null)) {
+        } else if (current.requester.equals(feed.replyTo()) && !current.ending) {
+            current.supervisor.tell(new ShardSupervisor.Open(feed.request(), feed.replyTo()));
+        } else if (feed.fence() < current.fence && (!current.orphan || current.next != null)) {
             refuse(feed, "the run is being fed for a newer coordinator");
         } else {
-            present.fence = feed.fence();
-            present.next = feed;
-            present.end("the run is being fed for another coordinator");
+            current.fence = feed.fence();
+            current.next = feed;
+            current.end("the run is being fed for another coordinator");
         }
         return this;
     }
@@ -132,24 +132,24 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
 
     private void begin(Feed feed) {
         RunId run = feed.request().run();
-        if (held.values().stream().filter(one -> !one.orphan).count() >= MOST_RUNS) {
-            refuse(feed, "it feeds " + MOST_RUNS + " runs already, which is its limit");
+        if (runs.values().stream().filter(hosted -> !hosted.orphan).count() >= MAX_RUNS) {
+            refuse(feed, "it feeds " + MAX_RUNS + " runs already, which is its limit");
             return;
         }
         ActorRef<ShardSupervisor.Command> supervisor =
                 getContext().spawnAnonymous(ShardSupervisor.create(agent, copies, node), DispatcherSelector.blocking());
         getContext().watchWith(supervisor, new Over(run));
         getContext().watchWith(feed.replyTo(), new AskerGone(run, feed.replyTo()));
-        held.put(run, new Held(supervisor, feed));
+        runs.put(run, new Held(supervisor, feed));
         supervisor.tell(new ShardSupervisor.Open(feed.request(), feed.replyTo()));
     }
 
-    private Behavior<Command> onOver(Over over) {
-        Held ended = held.remove(over.run());
-        getContext().unwatch(ended.asker);
+    private Behavior<Command> onSupervisorStopped(Over stopped) {
+        Held ended = runs.remove(stopped.run());
+        getContext().unwatch(ended.requester);
         if (!ended.ending) {
-            ended.asker.tell(new ShardSupervisor.FeedFailed(
-                    over.run(), "its supervisor ended unexpectedly, see the log of " + node));
+            ended.requester.tell(new ShardSupervisor.FeedFailed(
+                    stopped.run(), "its supervisor ended unexpectedly, see the log of " + node));
         }
         if (ended.next != null) {
             begin(ended.next);
@@ -157,16 +157,16 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         return this;
     }
 
-    private Behavior<Command> onAskerGone(AskerGone gone) {
-        Held present = held.get(gone.run());
-        if (present == null || !present.asker.equals(gone.asker())) {
+    private Behavior<Command> onRequesterTerminated(AskerGone gone) {
+        Held current = runs.get(gone.run());
+        if (current == null || !current.requester.equals(gone.requester())) {
             return this;
         }
-        if (!present.orphan && gone.asker().path().address().hasGlobalScope()) {
-            present.orphan = true;
-            getContext().scheduleOnce(SUCCESSOR_WITHIN, getContext().getSelf(), gone);
+        if (!current.orphan && gone.requester().path().address().hasGlobalScope()) {
+            current.orphan = true;
+            getContext().scheduleOnce(FAILOVER_GRACE, getContext().getSelf(), gone);
         } else {
-            present.end("its coordinator is gone");
+            current.end("its coordinator is gone");
         }
         return this;
     }

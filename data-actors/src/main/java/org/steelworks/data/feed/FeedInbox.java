@@ -16,19 +16,19 @@ final class FeedInbox {
     /** @param done completed once sending has stopped */
     record Stop(RunId run, CompletableFuture<Void> done) implements Command {}
 
-    private final int max;
+    private final int capacity;
     private final Queue<Command> queue = new ArrayDeque<>();
     private String end;
 
-    FeedInbox(int max) {
-        this.max = max;
+    FeedInbox(int capacity) {
+        this.capacity = capacity;
     }
 
     /** Returns false if the queue is full. */
     boolean offer(Command command) {
         String refusal;
         synchronized (this) {
-            if (end == null && queue.size() >= max) {
+            if (end == null && queue.size() >= capacity) {
                 return false;
             }
             if (end == null) {

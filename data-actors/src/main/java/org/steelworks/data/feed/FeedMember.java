@@ -27,7 +27,7 @@ final class FeedMember {
             new TreeSet<>(Comparator.comparingLong(Ask::step).thenComparingInt(Ask::leaf));
     private final Set<Ask> sending = new HashSet<>();
     private int reading;
-    private int room = Integer.MAX_VALUE;
+    private int streamCapacity = Integer.MAX_VALUE;
 
     FeedMember(PeerId peer, int maxWaiting) {
         this.peer = peer;
@@ -38,8 +38,8 @@ final class FeedMember {
         return peer;
     }
 
-    Taken ask(Ask ask) {
-        if (sending.contains(ask) || !waiting.add(ask)) {
+    Taken request(Ask request) {
+        if (sending.contains(request) || !waiting.add(request)) {
             return Taken.REPEATED;
         }
         if (waiting.size() <= maxWaiting) {
@@ -61,18 +61,18 @@ final class FeedMember {
     /**
      * Whether another read may start, given the {@code queued} items in the member's stream and the reads in progress.
      */
-    boolean hasRoom(int queued, int share) {
-        return queued + reading < Math.min(share, room);
+    boolean hasCapacity(int queued, int share) {
+        return queued + reading < Math.min(share, streamCapacity);
     }
 
     /** Records that the stream applied back pressure at {@code queued} items, which limits later read-ahead. */
-    void refusedBeyond(int queued) {
-        room = Math.max(1, queued);
+    void onBackPressure(int queued) {
+        streamCapacity = Math.max(1, queued);
     }
 
-    void begin(Ask ask) {
-        waiting.remove(ask);
-        sending.add(ask);
+    void begin(Ask request) {
+        waiting.remove(request);
+        sending.add(request);
     }
 
     void readStarted() {
@@ -84,13 +84,13 @@ final class FeedMember {
     }
 
     /** Requeues a leaf that the stream rejected. */
-    void undo(Ask ask) {
-        sending.remove(ask);
-        waiting.add(ask);
+    void requeue(Ask request) {
+        sending.remove(request);
+        waiting.add(request);
     }
 
     /** Marks a leaf as no longer in flight. If it was lost, the member will request it again. */
-    void end(Ask ask) {
-        sending.remove(ask);
+    void end(Ask request) {
+        sending.remove(request);
     }
 }

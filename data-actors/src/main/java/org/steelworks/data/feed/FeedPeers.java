@@ -14,7 +14,7 @@ import org.steelworks.core.aeron.PeerId;
  */
 final class FeedPeers {
     private final DataPlane plane;
-    private final Map<PeerId, Integer> uses = new HashMap<>();
+    private final Map<PeerId, Integer> refCounts = new HashMap<>();
 
     FeedPeers(DataPlane plane) {
         this.plane = plane;
@@ -25,25 +25,25 @@ final class FeedPeers {
      *
      * @throws IllegalArgumentException if a peer is unreachable
      */
-    void take(List<PeerId> peers, List<Endpoint> endpoints) {
-        List<PeerId> taken = new ArrayList<>();
+    void acquire(List<PeerId> peers, List<Endpoint> endpoints) {
+        List<PeerId> acquired = new ArrayList<>();
         try {
             for (int i = 0; i < peers.size(); i++) {
                 plane.connect(peers.get(i), endpoints.get(i));
-                uses.merge(peers.get(i), 1, Integer::sum);
-                taken.add(peers.get(i));
+                refCounts.merge(peers.get(i), 1, Integer::sum);
+                acquired.add(peers.get(i));
             }
         } catch (IllegalArgumentException e) {
-            giveBack(taken);
+            release(acquired);
             throw e;
         }
     }
 
     /** Releases the streams and closes those that are no longer used. */
-    void giveBack(List<PeerId> peers) {
+    void release(List<PeerId> peers) {
         for (PeerId peer : peers) {
-            if (uses.merge(peer, -1, Integer::sum) == 0) {
-                uses.remove(peer);
+            if (refCounts.merge(peer, -1, Integer::sum) == 0) {
+                refCounts.remove(peer);
                 plane.disconnect(peer);
             }
         }

@@ -26,7 +26,7 @@ final class FeedRun {
     private final BlockBuffers buffers;
     private final List<FeedMember> members = new ArrayList<>();
     private final int maxWaiting;
-    private final int share;
+    private final int buffersPerMember;
     private int turn;
     private IOException failure;
 
@@ -47,7 +47,7 @@ final class FeedRun {
         this.buffers = buffers;
         this.maxWaiting = limits.waitingPerMember(order.plan().leaves());
         order.members().forEach(peer -> members.add(new FeedMember(peer, maxWaiting)));
-        this.share = Math.max(1, buffers.count() / Math.max(1, members.size()));
+        this.buffersPerMember = Math.max(1, buffers.count() / Math.max(1, members.size()));
     }
 
     FeedOrder order() {
@@ -63,7 +63,7 @@ final class FeedRun {
     }
 
     /** Whether a request comes from a member of this generation. */
-    boolean concerns(FrameKey key) {
+    boolean isFromMember(FrameKey key) {
         return key.generation() == order.generation() && key.sender() >= 0 && key.sender() < members.size();
     }
 
@@ -76,18 +76,18 @@ final class FeedRun {
             return;
         }
         FeedMember member = members.get(sender);
-        int left = maxWaiting;
-        for (long step = credit.firstStep(); step < credit.endStep() && left > 0 && leaves.size() > 0; step++) {
-            for (int leaf = leaves.from(); leaf < leaves.to() && left > 0; leaf++) {
-                ask(member, new Ask(step, leaf));
-                left--;
+        int remaining = maxWaiting;
+        for (long step = credit.firstStep(); step < credit.endStep() && remaining > 0 && leaves.size() > 0; step++) {
+            for (int leaf = leaves.from(); leaf < leaves.to() && remaining > 0; leaf++) {
+                request(member, new Ask(step, leaf));
+                remaining--;
             }
         }
     }
 
-    private void ask(FeedMember member, Ask ask) {
+    private void request(FeedMember member, Ask request) {
         counters.add(Counter.ASKED);
-        switch (member.ask(ask)) {
+        switch (member.request(request)) {
             case WAITS -> {}
             case REPEATED -> counters.add(Counter.REPEATED);
             case CROWDED -> counters.add(Counter.TURNED_AWAY);
@@ -124,57 +124,57 @@ final class FeedRun {
     }
 
     private boolean readNext(DataPlane plane, FeedMember member) {
-        Ask ask = member.next();
-        if (ask == null
+        Ask request = member.next();
+        if (request == null
                 || buffers.free() == 0
                 || !plane.connected(member.peer())
-                || !member.hasRoom(plane.queued(member.peer()), share)) {
+                || !member.hasCapacity(plane.queued(member.peer()), buffersPerMember)) {
             return false;
         }
-        ByteBuffer bytes = buffers.take();
-        member.begin(ask);
+        ByteBuffer bytes = buffers.acquire();
+        member.begin(request);
         member.readStarted();
-        Consumer<Throwable> done = error -> onRead(plane, member, ask, bytes, error);
+        Consumer<Throwable> done = error -> onRead(plane, member, request, bytes, error);
         try {
-            reader.read(order.source(ask.step()), order.samples(ask.step(), ask.leaf()), bytes, () -> !retired, done);
+            reader.read(order.source(request.step()), order.samples(request.step(), request.leaf()), bytes, () -> !retired, done);
         } catch (RuntimeException e) {
             done.accept(e);
         }
         return true;
     }
 
-    private void onRead(DataPlane plane, FeedMember member, Ask ask, ByteBuffer bytes, Throwable error) {
+    private void onRead(DataPlane plane, FeedMember member, Ask request, ByteBuffer bytes, Throwable error) {
         member.readEnded();
         if (error != null && failure == null) {
             failure = error instanceof IOException known
                     ? known
                     : new IOException(
-                            "the samples of step " + ask.step() + ", leaf " + ask.leaf() + " of run " + order.run()
+                            "the samples of step " + request.step() + ", leaf " + request.leaf() + " of run " + order.run()
                                     + " cannot be read (" + error + "); report this with the run's log",
                             error);
         }
         if (retired || failure != null) {
-            buffers.giveBack(bytes);
+            buffers.release(bytes);
         } else {
             counters.add(Counter.READ);
-            handOver(plane, member, ask, bytes);
+            sendLeaf(plane, member, request, bytes);
         }
     }
 
-    private void handOver(DataPlane plane, FeedMember member, Ask ask, ByteBuffer bytes) {
-        FrameKey key = FrameKey.block(order.run().tag(), order.generation(), ask.step(), FrameKey.NONE, ask.leaf());
+    private void sendLeaf(DataPlane plane, FeedMember member, Ask request, ByteBuffer bytes) {
+        FrameKey key = FrameKey.block(order.run().tag(), order.generation(), request.step(), FrameKey.NONE, request.leaf());
         SendResult result = plane.send(member.peer(), key, bytes, 0, bytes.limit(), (sent, outcome) -> {
-            buffers.giveBack(bytes);
-            member.end(ask);
+            buffers.release(bytes);
+            member.end(request);
             counters.add(outcome == SendListener.Outcome.LOGGED ? Counter.LOGGED : Counter.DROPPED);
         });
         if (result == SendResult.SENT) {
             return;
         }
-        buffers.giveBack(bytes);
-        member.undo(ask);
+        buffers.release(bytes);
+        member.requeue(request);
         if (result == SendResult.BACK_PRESSURED) {
-            member.refusedBeyond(plane.queued(member.peer()));
+            member.onBackPressure(plane.queued(member.peer()));
         }
     }
 }

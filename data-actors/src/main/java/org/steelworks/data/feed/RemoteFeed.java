@@ -22,19 +22,19 @@ import org.steelworks.data.plan.FeedRule;
  */
 final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     /** The interval between pings to the supervisor. */
-    static final Duration PING = Duration.ofMillis(500);
+    static final Duration PING_INTERVAL = Duration.ofMillis(500);
 
     /** After this much silence, another node may take over. It is well below the step timeout. */
-    static final long SILENT_NS = 3_000_000_000L;
+    static final long SILENCE_TIMEOUT_NS = 3_000_000_000L;
 
     /** Unanswered requests are resent after this many pings. */
-    private static final int REPEAT = 4;
+    private static final int RESEND_TICKS = 4;
 
     /**
      * The resend interval, in pings, while the node opens the shards. That can take hours, and a request that lists
      * tens of thousands of shards is several megabytes.
      */
-    private static final int REPEAT_TO_READER = 60;
+    private static final int RESEND_TICKS_WHILE_OPENING = 60;
 
     sealed interface Command permits Told, Tick, Serve, Add, Check {}
 
@@ -86,8 +86,8 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     private ShardSupervisor.Opened opened;
     private ShardSupervisor.Serve serve;
     private ShardSupervisor.Check check;
-    private long heardNs;
-    private long tickedNs;
+    private long lastReplyNs;
+    private long lastTickNs;
     private int ticks;
     /** The open request is not resent before this tick. */
     private int quietUntil;
@@ -122,16 +122,16 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         this.feed = new FeedHost.Feed(request, fence, context.messageAdapter(ShardSupervisor.Answer.class, Told::new));
         this.parent = parent;
         this.nanoClock = nanoClock;
-        this.tickedNs = nanoClock.getAsLong();
+        this.lastTickNs = nanoClock.getAsLong();
         context.watch(host);
         host.tell(feed);
-        timers.startTimerWithFixedDelay(new Tick(), PING);
+        timers.startTimerWithFixedDelay(new Tick(), PING_INTERVAL);
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Told.class, this::onTold)
+                .onMessage(Told.class, this::onReply)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Check.class, this::onCheck)
@@ -140,21 +140,21 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
                 .build();
     }
 
-    private Behavior<Command> onTold(Told told) {
-        heardNs = nanoClock.getAsLong();
-        ShardSupervisor.Answer answer = told.answer();
-        if (answer instanceof ShardSupervisor.Opened now) {
-            onOpened(now);
+    private Behavior<Command> onReply(Told reply) {
+        lastReplyNs = nanoClock.getAsLong();
+        ShardSupervisor.Answer answer = reply.answer();
+        if (answer instanceof ShardSupervisor.Opened openedReply) {
+            onOpened(openedReply);
         } else if (answer instanceof ShardSupervisor.OpenFailed failed) {
             node = failed.node();
-            stands(FeedRule.Standing.LACKS, failed.reason());
+            updateStatus(FeedRule.Standing.LACKS, failed.reason());
         } else if (answer instanceof ShardSupervisor.FeedFailed failed) {
-            stands(FeedRule.Standing.BROKE, failed.reason());
+            updateStatus(FeedRule.Standing.BROKE, failed.reason());
         } else if (answer instanceof ShardSupervisor.Here here) {
             onHere(here);
         } else {
-            if (answer instanceof ShardSupervisor.Added more) {
-                unanswered.remove(more.added());
+            if (answer instanceof ShardSupervisor.Added addition) {
+                unanswered.remove(addition.added());
             } else if (answer instanceof ShardSupervisor.AddFailed failed) {
                 unanswered.remove(failed.added());
             } else if (answer instanceof ShardSupervisor.Checked checked
@@ -167,48 +167,48 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         return this;
     }
 
-    private void onOpened(ShardSupervisor.Opened now) {
-        boolean other = opened == null || !opened.supervisor().equals(now.supervisor());
-        opened = now;
-        node = now.node();
-        if (other) {
+    private void onOpened(ShardSupervisor.Opened reply) {
+        boolean newSupervisor = opened == null || !opened.supervisor().equals(reply.supervisor());
+        opened = reply;
+        node = reply.node();
+        if (newSupervisor) {
             unanswered.addAll(added);
             sendAdditions();
             sendServe();
         }
         if (standing == FeedRule.Standing.ASKED || standing == FeedRule.Standing.SILENT) {
-            stands(FeedRule.Standing.HAS, "");
+            updateStatus(FeedRule.Standing.HAS, "");
         }
     }
 
     private void onHere(ShardSupervisor.Here here) {
         if (standing == FeedRule.Standing.ASKED) {
-            quietUntil = ticks + REPEAT_TO_READER;
+            quietUntil = ticks + RESEND_TICKS_WHILE_OPENING;
         }
         if (standing == FeedRule.Standing.SILENT) {
-            stands(FeedRule.Standing.HAS, "");
+            updateStatus(FeedRule.Standing.HAS, "");
         }
         if (serve != null && here.generation() < serve.generation()) {
             sendServe();
         }
     }
 
-    private void stands(FeedRule.Standing now, String reason) {
-        standing = now;
+    private void updateStatus(FeedRule.Standing newStanding, String reason) {
+        standing = newStanding;
         quietUntil = 0;
-        parent.tell(new Stands(getContext().getSelf(), node, now, reason, opened));
+        parent.tell(new Stands(getContext().getSelf(), node, newStanding, reason, opened));
     }
 
     private Behavior<Command> onTick(Tick tick) {
         long now = nanoClock.getAsLong();
-        if (now - tickedNs > SILENT_NS / 2) {
+        if (now - lastTickNs > SILENCE_TIMEOUT_NS / 2) {
             // This process was paused, so the node's replies may still be queued.
-            heardNs = now;
+            lastReplyNs = now;
         }
-        tickedNs = now;
-        boolean asks = standing == FeedRule.Standing.ASKED || standing == FeedRule.Standing.SILENT;
-        if (++ticks % REPEAT == 0) {
-            if (asks && ticks >= quietUntil) {
+        lastTickNs = now;
+        boolean awaitingOpen = standing == FeedRule.Standing.ASKED || standing == FeedRule.Standing.SILENT;
+        if (++ticks % RESEND_TICKS == 0) {
+            if (awaitingOpen && ticks >= quietUntil) {
                 host.tell(feed);
             }
             sendAdditions();
@@ -216,8 +216,8 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         }
         if (opened != null) {
             opened.supervisor().tell(new ShardSupervisor.Ping());
-            if (standing == FeedRule.Standing.HAS && now - heardNs > SILENT_NS) {
-                stands(FeedRule.Standing.SILENT, "");
+            if (standing == FeedRule.Standing.HAS && now - lastReplyNs > SILENCE_TIMEOUT_NS) {
+                updateStatus(FeedRule.Standing.SILENT, "");
             }
         }
         return this;
@@ -235,8 +235,8 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         }
     }
 
-    private Behavior<Command> onCheck(Check asked) {
-        check = asked.order();
+    private Behavior<Command> onCheck(Check command) {
+        check = command.order();
         sendCheck();
         return this;
     }
@@ -247,16 +247,16 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         }
     }
 
-    private Behavior<Command> onAdd(Add more) {
-        added.add(more.added());
-        unanswered.add(more.added());
+    private Behavior<Command> onAdd(Add addition) {
+        added.add(addition.added());
+        unanswered.add(addition.added());
         sendAdditions();
         return this;
     }
 
     private void sendAdditions() {
         if (opened != null) {
-            unanswered.forEach(more -> opened.supervisor().tell(new ShardSupervisor.Add(more)));
+            unanswered.forEach(addition -> opened.supervisor().tell(new ShardSupervisor.Add(addition)));
         }
     }
 }

@@ -41,21 +41,21 @@ import org.steelworks.data.shard.ShardListing;
  */
 public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     /** The time that data nodes get to rejoin after a control node restarts. */
-    static final long AWAITED_S = 15;
+    static final long REJOIN_WAIT_S = 15;
 
     /** How long a newly started coordinator waits for a node that has the shards. */
-    static final long PATIENCE_NS = 60_000_000_000L;
+    static final long SHARD_WAIT_NS = 60_000_000_000L;
 
     /** The interval for retrying nodes that lack the shards, while the run has no feed. */
-    static final long AGAIN_NS = 15_000_000_000L;
+    static final long RETRY_INTERVAL_NS = 15_000_000_000L;
 
     /** The maximum time for several control nodes to form a cluster, after which runs start immediately. */
-    private static final long FORMED_S = 90;
+    private static final long CLUSTER_FORMATION_S = 90;
     /**
      * The time to discover the data nodes of a new cluster. Without this wait, the coordinator's node would feed the
      * run, and losing that node would pause it.
      */
-    private static final long LISTED_NS = 2_000_000_000L;
+    private static final long DISCOVERY_WAIT_NS = 2_000_000_000L;
 
     private static final Duration TICK = Duration.ofSeconds(1);
 
@@ -142,19 +142,19 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         private final ActorRef<FeedHost.Command> host;
         private final boolean own;
         /** The number of additions already included in the node's initial request. */
-        private final int since;
+        private final int initialAdditions;
 
         private final Map<ShardRequest.Added, ShardSupervisor.Answer> answers = new HashMap<>();
-        private RemoteFeed.Stands stands;
+        private RemoteFeed.Stands status;
         private Reason hashing;
-        private long checkAsked;
+        private long checkRequested;
         private long checkPassed;
 
-        Seat(ActorRef<FeedHost.Command> host, boolean own, int since, RemoteFeed.Stands stands) {
+        Seat(ActorRef<FeedHost.Command> host, boolean own, int initialAdditions, RemoteFeed.Stands status) {
             this.host = host;
             this.own = own;
-            this.since = since;
-            this.stands = stands;
+            this.initialAdditions = initialAdditions;
+            this.status = status;
         }
     }
 
@@ -162,31 +162,31 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private final OwnNode own;
     private final ActorRef<Report> owner;
     private final LongSupplier nanoClock;
-    private final ActorRef<RemoteFeed.News> news;
+    private final ActorRef<RemoteFeed.News> events;
     private final long startNs;
-    private final Map<ActorRef<RemoteFeed.Command>, Seat> seats = new LinkedHashMap<>();
+    private final Map<ActorRef<RemoteFeed.Command>, Seat> candidates = new LinkedHashMap<>();
     private final Set<ActorRef<FeedHost.Command>> asked = new HashSet<>();
-    private final List<Keep> kept = new ArrayList<>();
+    private final List<Keep> additions = new ArrayList<>();
     private ShardRequest request;
     private ActorRef<RemoteFeed.Command> ownChild;
     private ActorRef<RemoteFeed.Command> current;
-    private Reason left = Reason.NONE;
+    private Reason failoverReason = Reason.NONE;
     private Reason waits = Reason.NONE;
     private ShardSupervisor.Serve serve;
-    private ShardRequest.Added offering;
-    private Check checking;
+    private ShardRequest.Added pendingOffer;
+    private Check pendingCheck;
     private long checks;
     private boolean listed;
     private boolean ready;
     private boolean over;
     /** When the nodes were last retried. */
-    private long againNs;
+    private long lastRetryNs;
 
     /** Whether replies to a periodic retry are pending. */
-    private boolean looksAgain;
+    private boolean retryPending;
 
     /** Whether the final retry before failing has been made. */
-    private boolean triedAgain;
+    private boolean finalRetryDone;
 
     /**
      * Creates a feeder.
@@ -217,9 +217,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         this.own = own;
         this.owner = owner;
         this.nanoClock = nanoClock;
-        this.news = context.messageAdapter(RemoteFeed.News.class, Told::new);
+        this.events = context.messageAdapter(RemoteFeed.News.class, Told::new);
         this.startNs = nanoClock.getAsLong();
-        this.againNs = startNs;
+        this.lastRetryNs = startNs;
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, found -> new Hosts(found.getAllServiceInstances(FeedHost.KEY)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(FeedHost.KEY, listings));
@@ -230,7 +230,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Hosts.class, this::onHosts)
-                .onMessage(Told.class, this::onTold)
+                .onMessage(Told.class, this::onChildEvent)
                 .onMessage(Gone.class, this::onGone)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(Serve.class, this::onServe)
@@ -256,41 +256,41 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private ActorRef<RemoteFeed.Command> ask(ActorRef<FeedHost.Command> host, String name, boolean isOwn) {
         ActorRef<RemoteFeed.Command> child =
-                getContext().spawnAnonymous(RemoteFeed.create(host, name, request, fence, news, nanoClock));
+                getContext().spawnAnonymous(RemoteFeed.create(host, name, request, fence, events, nanoClock));
         getContext().watchWith(child, new Gone(child));
-        seats.put(
+        candidates.put(
                 child,
-                new Seat(host, isOwn, kept.size(), new RemoteFeed.Stands(child, name, Standing.ASKED, "", null)));
-        if (offering != null) {
-            child.tell(new RemoteFeed.Add(offering));
+                new Seat(host, isOwn, additions.size(), new RemoteFeed.Stands(child, name, Standing.ASKED, "", null)));
+        if (pendingOffer != null) {
+            child.tell(new RemoteFeed.Add(pendingOffer));
         }
         return child;
     }
 
-    private Behavior<Command> onTold(Told told) {
-        Seat seat = seats.get(told.news().from());
-        if (seat == null) {
+    private Behavior<Command> onChildEvent(Told event) {
+        Seat candidate = candidates.get(event.news().from());
+        if (candidate == null) {
             return this;
         }
-        if (told.news() instanceof RemoteFeed.Stands stands) {
-            if (!stands.reason().isEmpty()) {
+        if (event.news() instanceof RemoteFeed.Stands status) {
+            if (!status.reason().isEmpty()) {
                 getContext()
                         .getLog()
-                        .info("{} does not feed run {}: {}", stands.node(), request.run(), stands.reason());
+                        .info("{} does not feed run {}: {}", status.node(), request.run(), status.reason());
             }
-            seat.stands = stands;
-        } else if (told.news() instanceof RemoteFeed.Answered answered) {
+            candidate.status = status;
+        } else if (event.news() instanceof RemoteFeed.Answered answered) {
             if (answered.answer() instanceof ShardSupervisor.Added added) {
-                seat.answers.put(added.added(), added);
+                candidate.answers.put(added.added(), added);
             } else if (answered.answer() instanceof ShardSupervisor.AddFailed failed) {
-                seat.answers.put(failed.added(), failed);
+                candidate.answers.put(failed.added(), failed);
             } else if (answered.answer() instanceof ShardSupervisor.Hashing hashing) {
-                seat.hashing = hashing.progress();
+                candidate.hashing = hashing.progress();
             } else if (answered.answer() instanceof ShardSupervisor.Checked checked) {
-                seat.checkPassed = Math.max(seat.checkPassed, checked.number());
+                candidate.checkPassed = Math.max(candidate.checkPassed, checked.number());
             } else if (answered.answer() instanceof ShardSupervisor.Damaged damaged && !over) {
                 over = true;
-                owner.tell(new Damaged(seat.stands.node(), damaged.damage()));
+                owner.tell(new Damaged(candidate.status.node(), damaged.damage()));
             }
         }
         settleOffer();
@@ -299,15 +299,15 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     private Behavior<Command> onGone(Gone gone) {
-        Seat seat = seats.remove(gone.child());
-        if (seat == null) {
+        Seat candidate = candidates.remove(gone.child());
+        if (candidate == null) {
             return this;
         }
         if (gone.child().equals(current)) {
             current = null;
-            left = ReasonCode.FEED_LEFT.of(seat.stands.node());
+            failoverReason = ReasonCode.FEED_LEFT.of(candidate.status.node());
         }
-        if (seat.own) {
+        if (candidate.own) {
             fail("the feed of " + own.name() + " ended, see its log");
         }
         settleOffer();
@@ -326,27 +326,27 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         if (over || !listed) {
             return;
         }
-        List<ActorRef<RemoteFeed.Command>> order = new ArrayList<>(seats.keySet());
-        List<FeedRule.Seat> stands = new ArrayList<>();
-        order.forEach(child -> stands.add(standing(seats.get(child))));
+        List<ActorRef<RemoteFeed.Command>> order = new ArrayList<>(candidates.keySet());
+        List<FeedRule.Seat> statuses = new ArrayList<>();
+        order.forEach(child -> statuses.add(standing(candidates.get(child))));
         if (ownChild == null) {
-            stands.add(new FeedRule.Seat(own.name(), true, Standing.UNASKED, ""));
+            statuses.add(new FeedRule.Seat(own.name(), true, Standing.UNASKED, ""));
         }
-        FeedRule.Again again = new FeedRule.Again(nanoClock.getAsLong() - againNs >= AGAIN_NS, ready && !triedAgain);
+        FeedRule.Again again = new FeedRule.Again(nanoClock.getAsLong() - lastRetryNs >= RETRY_INTERVAL_NS, ready && !finalRetryDone);
         FeedRule.Decision decision =
-                FeedRule.decide(stands, order.indexOf(current), left, request.begins(), others(), again);
-        if (decision instanceof FeedRule.Take take) {
-            take(order.get(take.seat()), take.reason());
+                FeedRule.decide(statuses, order.indexOf(current), failoverReason, request.begins(), others(), again);
+        if (decision instanceof FeedRule.Take select) {
+            select(order.get(select.seat()), select.reason());
         } else if (decision instanceof FeedRule.AskOwn) {
             ownChild = ask(own.host(), own.name(), true);
         } else if (decision instanceof FeedRule.AskAgain asking) {
-            looksAgain = !asking.last();
-            triedAgain |= asking.last();
-            askAgain();
+            retryPending = !asking.last();
+            finalRetryDone |= asking.last();
+            retryNodes();
         } else if (decision instanceof FeedRule.Wait wait) {
             // Keep the reported reason unchanged during periodic retries.
-            looksAgain &= stands.stream().anyMatch(seat -> seat.standing() == Standing.ASKED);
-            if (!looksAgain) {
+            retryPending &= statuses.stream().anyMatch(candidate -> candidate.standing() == Standing.ASKED);
+            if (!retryPending) {
                 waits(wait.reason().is(ReasonCode.FEED_OPENING) ? hashing().orElse(wait.reason()) : wait.reason());
             }
         } else if (decision instanceof FeedRule.Fail failure) {
@@ -358,27 +358,27 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     private Optional<Reason> hashing() {
-        return seats.values().stream()
-                .filter(seat -> seat.hashing != null && seat.stands.standing() == Standing.ASKED)
+        return candidates.values().stream()
+                .filter(candidate -> candidate.hashing != null && candidate.status.standing() == Standing.ASKED)
                 .findFirst()
-                .map(seat -> seat.hashing);
+                .map(candidate -> candidate.hashing);
     }
 
-    private void askAgain() {
-        againNs = nanoClock.getAsLong();
-        List<ActorRef<RemoteFeed.Command>> lacking = seats.keySet().stream()
-                .filter(child -> standing(seats.get(child)).standing() == Standing.LACKS)
+    private void retryNodes() {
+        lastRetryNs = nanoClock.getAsLong();
+        List<ActorRef<RemoteFeed.Command>> lacking = candidates.keySet().stream()
+                .filter(child -> standing(candidates.get(child)).standing() == Standing.LACKS)
                 .toList();
         for (ActorRef<RemoteFeed.Command> child : lacking) {
-            FeedRule.Seat stood = standing(seats.get(child));
-            Seat seat = seats.remove(child);
+            FeedRule.Seat previous = standing(candidates.get(child));
+            Seat candidate = candidates.remove(child);
             if (child.equals(current)) {
                 current = null;
-                left = ReasonCode.FEED_BROKE.of(stood.node(), stood.reason());
+                failoverReason = ReasonCode.FEED_BROKE.of(previous.node(), previous.reason());
             }
             getContext().stop(child);
-            ActorRef<RemoteFeed.Command> asked = ask(seat.host, stood.node(), seat.own);
-            ownChild = seat.own ? asked : ownChild;
+            ActorRef<RemoteFeed.Command> asked = ask(candidate.host, previous.node(), candidate.own);
+            ownChild = candidate.own ? asked : ownChild;
         }
     }
 
@@ -387,34 +387,34 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             return FeedRule.Others.NONE;
         }
         long uptime = getContext().getSystem().uptime();
-        if (uptime < AWAITED_S || (uptime < FORMED_S && nanoClock.getAsLong() - startNs < LISTED_NS)) {
+        if (uptime < REJOIN_WAIT_S || (uptime < CLUSTER_FORMATION_S && nanoClock.getAsLong() - startNs < DISCOVERY_WAIT_NS)) {
             return FeedRule.Others.AWAITED;
         }
-        boolean patient = ready || nanoClock.getAsLong() - startNs < PATIENCE_NS;
-        return patient ? FeedRule.Others.MAY_COME : FeedRule.Others.NONE;
+        boolean keepWaiting = ready || nanoClock.getAsLong() - startNs < SHARD_WAIT_NS;
+        return keepWaiting ? FeedRule.Others.MAY_COME : FeedRule.Others.NONE;
     }
 
     /** Returns a node's status, taking into account the shards added since its initial request. */
-    private FeedRule.Seat standing(Seat seat) {
-        RemoteFeed.Stands stands = seat.stands;
-        Standing standing = stands.standing();
-        String reason = stands.reason();
+    private FeedRule.Seat standing(Seat candidate) {
+        RemoteFeed.Stands status = candidate.status;
+        Standing standing = status.standing();
+        String reason = status.reason();
         boolean opened = standing == Standing.HAS || standing == Standing.SILENT;
-        for (Keep addition : opened ? kept.subList(seat.since, kept.size()) : List.<Keep>of()) {
-            ShardSupervisor.Answer answer = seat.answers.get(addition.added());
+        for (Keep addition : opened ? additions.subList(candidate.initialAdditions, additions.size()) : List.<Keep>of()) {
+            ShardSupervisor.Answer answer = candidate.answers.get(addition.added());
             if (answer == null) {
                 standing = standing == Standing.HAS ? Standing.ASKED : standing;
             } else if (answer instanceof ShardSupervisor.AddFailed failed) {
-                return new FeedRule.Seat(stands.node(), seat.own, Standing.LACKS, failed.reason());
+                return new FeedRule.Seat(status.node(), candidate.own, Standing.LACKS, failed.reason());
             } else if (!same(((ShardSupervisor.Added) answer).shards(), addition.shards())) {
                 return new FeedRule.Seat(
-                        stands.node(),
-                        seat.own,
+                        status.node(),
+                        candidate.own,
                         Standing.LACKS,
                         "it has other shards under " + addition.added().paths());
             }
         }
-        return new FeedRule.Seat(stands.node(), seat.own, standing, reason);
+        return new FeedRule.Seat(status.node(), candidate.own, standing, reason);
     }
 
     private static boolean same(List<ListedShard> found, List<ListedShard> listed) {
@@ -424,27 +424,27 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
                 .equals(listed.stream().map(ListedShard::entry).toList());
     }
 
-    private void take(ActorRef<RemoteFeed.Command> child, Reason reason) {
-        Seat seat = seats.get(child);
-        ShardListing listing = seat.stands.opened().listing();
+    private void select(ActorRef<RemoteFeed.Command> child, Reason reason) {
+        Seat candidate = candidates.get(child);
+        ShardListing listing = candidate.status.opened().listing();
         if (request.begins()) {
-            String difference = difference(seat.stands);
+            String difference = difference(candidate.status);
             if (!difference.isEmpty()) {
                 fail(difference);
                 return;
             }
-            request = request.listing(listing.sets());
+            request = request.withListed(listing.sets());
         }
         waits(Reason.NONE);
         current = child;
-        left = Reason.NONE;
-        triedAgain = false;
+        failoverReason = Reason.NONE;
+        finalRetryDone = false;
         Source source = new Source(
-                seat.stands.opened().endpoint(),
-                seat.own,
+                candidate.status.opened().endpoint(),
+                candidate.own,
                 reason,
-                seat.stands.node(),
-                seat.stands.opened().repaired());
+                candidate.status.node(),
+                candidate.status.opened().repaired());
         getContext().getLog().info("run {}: {}", request.run(), reason);
         if (serve != null) {
             child.tell(new RemoteFeed.Serve(serve));
@@ -455,14 +455,14 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     /** Returns an error if nodes have different shards under the run's paths, or an empty string if they agree. */
     private String difference(RemoteFeed.Stands first) {
-        for (Seat seat : seats.values()) {
-            if (seat.stands.opened() != null) {
-                String said =
-                        first.opened().listing().difference(seat.stands.opened().listing());
-                if (!said.isEmpty()) {
+        for (Seat candidate : candidates.values()) {
+            if (candidate.status.opened() != null) {
+                String difference =
+                        first.opened().listing().difference(candidate.status.opened().listing());
+                if (!difference.isEmpty()) {
                     return "nodes have different shards under the paths of data.train, so neither set is used for "
                             + "training: of "
-                            + first.node() + " and " + seat.stands.node() + ", " + said
+                            + first.node() + " and " + candidate.status.node() + ", " + difference
                             + "; copy the right ones to both";
                 }
             }
@@ -495,7 +495,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     // ---- the background check
 
     private Behavior<Command> onCheck(Check check) {
-        checking = check;
+        pendingCheck = check;
         checks++;
         decide();
         return this;
@@ -503,38 +503,38 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     /** Called only while a node feeds the run. */
     private void advanceCheck() {
-        if (checking == null) {
+        if (pendingCheck == null) {
             return;
         }
         boolean passed = true;
-        for (Map.Entry<ActorRef<RemoteFeed.Command>, Seat> entry : seats.entrySet()) {
-            Seat seat = entry.getValue();
-            boolean wasRead = entry.getKey().equals(current) || checking.nodes().contains(seat.stands.node());
-            if (wasRead && standing(seat).standing() == Standing.HAS) {
-                passed &= seat.checkPassed == checks;
-                if (seat.checkAsked < checks) {
-                    seat.checkAsked = checks;
+        for (Map.Entry<ActorRef<RemoteFeed.Command>, Seat> entry : candidates.entrySet()) {
+            Seat candidate = entry.getValue();
+            boolean wasRead = entry.getKey().equals(current) || pendingCheck.nodes().contains(candidate.status.node());
+            if (wasRead && standing(candidate).standing() == Standing.HAS) {
+                passed &= candidate.checkPassed == checks;
+                if (candidate.checkRequested < checks) {
+                    candidate.checkRequested = checks;
                     entry.getKey()
                             .tell(new RemoteFeed.Check(
-                                    new ShardSupervisor.Check(checks, checking.sha256(), checking.bytesPerSecond())));
+                                    new ShardSupervisor.Check(checks, pendingCheck.sha256(), pendingCheck.bytesPerSecond())));
                 }
             }
         }
         if (passed) {
-            checking.replyTo().tell(new Intact(checking.sha256()));
-            checking = null;
+            pendingCheck.replyTo().tell(new Intact(pendingCheck.sha256()));
+            pendingCheck = null;
         }
     }
 
     // ---- additions
 
     private Behavior<Command> onOffer(Offer offer) {
-        offering = offer.added();
+        pendingOffer = offer.added();
         // Keep the replies for an addition that the run already has. They record which nodes have it.
-        if (kept.stream().noneMatch(addition -> addition.added().equals(offering))) {
-            seats.values().forEach(seat -> seat.answers.remove(offering));
+        if (additions.stream().noneMatch(addition -> addition.added().equals(pendingOffer))) {
+            candidates.values().forEach(candidate -> candidate.answers.remove(pendingOffer));
         }
-        seats.keySet().forEach(child -> child.tell(new RemoteFeed.Add(offering)));
+        candidates.keySet().forEach(child -> child.tell(new RemoteFeed.Add(pendingOffer)));
         settleOffer();
         return this;
     }
@@ -544,34 +544,34 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
      * will take over.
      */
     private void settleOffer() {
-        if (offering == null) {
+        if (pendingOffer == null) {
             return;
         }
-        Seat feeding = current == null ? null : seats.get(current);
-        ShardSupervisor.Answer first = feeding == null ? null : feeding.answers.get(offering);
+        Seat feeding = current == null ? null : candidates.get(current);
+        ShardSupervisor.Answer first = feeding == null ? null : feeding.answers.get(pendingOffer);
         if (first instanceof ShardSupervisor.Added added) {
             offered(added);
             return;
         }
-        if (feeding != null && first == null && feeding.stands.standing() == Standing.HAS) {
+        if (feeding != null && first == null && feeding.status.standing() == Standing.HAS) {
             return;
         }
-        boolean open = false;
+        boolean awaitingReply = false;
         List<String> refusals = new ArrayList<>();
-        for (Seat seat : seats.values()) {
-            ShardSupervisor.Answer answer = seat.answers.get(offering);
+        for (Seat candidate : candidates.values()) {
+            ShardSupervisor.Answer answer = candidate.answers.get(pendingOffer);
             if (answer instanceof ShardSupervisor.Added added) {
                 offered(added);
                 return;
             }
             if (answer instanceof ShardSupervisor.AddFailed failed) {
-                refusals.add(seat.stands.node() + ": " + failed.reason());
+                refusals.add(candidate.status.node() + ": " + failed.reason());
             }
-            open |= answer == null && standing(seat).standing() == Standing.HAS;
+            awaitingReply |= answer == null && standing(candidate).standing() == Standing.HAS;
         }
-        if (!open) {
-            ShardRequest.Added refused = offering;
-            offering = null;
+        if (!awaitingReply) {
+            ShardRequest.Added refused = pendingOffer;
+            pendingOffer = null;
             owner.tell(new NotOffered(
                     refused, refusals.isEmpty() ? "no node feeds the run at present" : refusal(first, refusals)));
         }
@@ -584,12 +584,12 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     private void offered(ShardSupervisor.Added added) {
-        offering = null;
+        pendingOffer = null;
         owner.tell(new Offered(added.added(), added.shards(), added.packed()));
     }
 
     private Behavior<Command> onKeep(Keep keep) {
-        kept.add(keep);
+        additions.add(keep);
         request = request.with(keep.added(), keep.shards());
         decide();
         return this;

@@ -81,12 +81,12 @@ public final class RunShards implements AutoCloseable {
     private static RunShards openLocal(ShardRequest request, ShardCopies copies, HashProgress progress)
             throws IOException {
         FeedOrder.leafBytes(request.sequenceLength() + 1, request.plan());
-        ShardMixture files = ShardMixture.open(TRAIN, here(request.sets(), copies), request.expectation(), progress);
+        ShardMixture files = ShardMixture.open(TRAIN, localPaths(request.sets(), copies), request.expectation(), progress);
         try {
             for (ShardRequest.Added added : request.added()) {
-                files = files.with(added.set(), ShardSet.open(here(added, copies), request.expectation(), progress));
+                files = files.with(added.set(), ShardSet.open(localPaths(added, copies), request.expectation(), progress));
             }
-            requireTellable(files.listed());
+            requireListingFits(files.listed());
             List<String> notes = new ArrayList<>(files.notes());
             if (request.begins()) {
                 // Throws if a set is empty or a shard occurs twice.
@@ -105,24 +105,24 @@ public final class RunShards implements AutoCloseable {
     private static RunShards withValidation(
             ShardRequest request, ShardCopies copies, ShardMixture files, List<String> notes, HashProgress progress)
             throws IOException {
-        ShardRequest.Validation asked = request.validation();
-        if (asked == null) {
+        ShardRequest.Validation requested = request.validation();
+        if (requested == null) {
             ShardListing listing = listing(files, request, copies, null, notes);
             return new RunShards(request, copies, files, null, listing, null);
         }
         ShardMixture validation = ShardMixture.open(
-                VALIDATION, here(asked.sets(), copies), request.expectation(ShardSet.Arrangement.AS_PACKED), progress);
+                VALIDATION, localPaths(requested.sets(), copies), request.expectation(ShardSet.Arrangement.AS_PACKED), progress);
         try {
-            requireTellable(both(files.listed(), validation.listed()));
+            requireListingFits(concat(files.listed(), validation.listed()));
             DataLedger ledger = validation.begin().ledger();
-            int due = asked.batches(ledger.blocks());
+            int batchCount = requested.batches(ledger.blocks());
             // the first samples, mixed by the weights of the sets, in the order in which they were packed
-            FeedOrder.Validation batches = due == 0
+            FeedOrder.Validation batches = batchCount == 0
                     ? null
                     : new FeedOrder.Validation(
                             new BlockSource(validation, ledger, SampleOrder.sequential(ledger), request.vocabSize()),
-                            due,
-                            asked.sequences());
+                            batchCount,
+                            requested.sequences());
             ShardListing listing = listing(files, request, copies, ledger, notes);
             return new RunShards(request, copies, files, validation, listing, batches);
         } catch (IOException | RuntimeException e) {
@@ -137,35 +137,35 @@ public final class RunShards implements AutoCloseable {
         return new ShardListing(files.listed(), packed(request, copies), validation, ListingRule.shortened(notes));
     }
 
-    private static void requireTellable(List<List<ListedShard>> sets) throws InvalidShard {
+    private static void requireListingFits(List<List<ListedShard>> sets) throws InvalidShard {
         String refusal = ListingRule.refusal(sets);
         if (!refusal.isEmpty()) {
             throw new InvalidShard(refusal);
         }
     }
 
-    private static List<List<ListedShard>> both(List<List<ListedShard>> sets, List<List<ListedShard>> more) {
+    private static List<List<ListedShard>> concat(List<List<ListedShard>> sets, List<List<ListedShard>> more) {
         return Stream.concat(sets.stream(), more.stream()).toList();
     }
 
-    private static List<DataSpec.ShardSource> here(List<DataSpec.ShardSource> sources, ShardCopies copies) {
+    private static List<DataSpec.ShardSource> localPaths(List<DataSpec.ShardSource> sources, ShardCopies copies) {
         return sources.stream()
                 .map(source -> new DataSpec.ShardSource(
-                        copies.here(Path.of(source.path())).toString(), source.weight()))
+                        copies.localPath(Path.of(source.path())).toString(), source.weight()))
                 .toList();
     }
 
-    private static List<Path> here(ShardRequest.Added added, ShardCopies copies) {
-        return added.paths().stream().map(path -> copies.here(Path.of(path))).toList();
+    private static List<Path> localPaths(ShardRequest.Added added, ShardCopies copies) {
+        return added.paths().stream().map(path -> copies.localPath(Path.of(path))).toList();
     }
 
     private static List<PackedWith> packed(ShardRequest request, ShardCopies copies) throws IOException {
         List<Path> paths = new ArrayList<>();
-        request.sets().forEach(source -> paths.add(copies.here(Path.of(source.path()))));
+        request.sets().forEach(source -> paths.add(copies.localPath(Path.of(source.path()))));
         if (request.validation() != null) {
-            request.validation().sets().forEach(source -> paths.add(copies.here(Path.of(source.path()))));
+            request.validation().sets().forEach(source -> paths.add(copies.localPath(Path.of(source.path()))));
         }
-        request.added().forEach(added -> paths.addAll(here(added, copies)));
+        request.added().forEach(added -> paths.addAll(localPaths(added, copies)));
         return PackedWith.of(paths);
     }
 
@@ -217,7 +217,7 @@ public final class RunShards implements AutoCloseable {
     /** Hashes the files with this content again. See {@link ShardFile#verify}. */
     void verify(String sha256, long bytesPerSecond) throws IOException {
         for (ShardSet.Member member :
-                members().filter(one -> one.entry().sha256().equals(sha256)).toList()) {
+                members().filter(candidate -> candidate.entry().sha256().equals(sha256)).toList()) {
             member.shard().verify(new ReadPace(bytesPerSecond));
         }
     }
@@ -250,10 +250,10 @@ public final class RunShards implements AutoCloseable {
      *     them.
      */
     public ShardOffer offer(ShardRequest.Added added) throws IOException {
-        List<Path> folders = request.folders().stream().map(copies::here).toList();
-        ShardOffer offer = ShardOffer.open(here(added, copies), folders, request.expectation());
+        List<Path> folders = request.folders().stream().map(copies::localPath).toList();
+        ShardOffer offer = ShardOffer.open(localPaths(added, copies), folders, request.expectation());
         try {
-            requireTellable(both(files.listed(), List.of(offer.listed())));
+            requireListingFits(concat(files.listed(), List.of(offer.listed())));
             return offer;
         } catch (InvalidShard e) {
             offer.close();

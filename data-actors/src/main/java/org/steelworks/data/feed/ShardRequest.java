@@ -89,21 +89,21 @@ public record ShardRequest(
     }
 
     /** Returns a copy that requires the given shards. */
-    public ShardRequest listing(List<List<ListedShard>> shards) {
+    public ShardRequest withListed(List<List<ListedShard>> shards) {
         return new ShardRequest(
                 run, sets, added, shards, record, sequenceLength, padId, order, seed, plan, vocabSize, validation);
     }
 
     /** Returns a copy with added shards. */
-    public ShardRequest with(Added more, List<ListedShard> shards) {
-        List<Added> longer = new ArrayList<>(added);
-        longer.add(more);
+    public ShardRequest with(Added addition, List<ListedShard> shards) {
+        List<Added> additions = new ArrayList<>(added);
+        additions.add(addition);
         List<List<ListedShard>> all = new ArrayList<>(listed);
-        List<ListedShard> set = new ArrayList<>(all.get(more.set()));
+        List<ListedShard> set = new ArrayList<>(all.get(addition.set()));
         set.addAll(shards);
-        all.set(more.set(), set);
+        all.set(addition.set(), set);
         return new ShardRequest(
-                run, sets, longer, all, record, sequenceLength, padId, order, seed, plan, vocabSize, validation);
+                run, sets, additions, all, record, sequenceLength, padId, order, seed, plan, vocabSize, validation);
     }
 
     /** The requirements for the training shards. */

@@ -164,7 +164,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         CLOSING
     }
 
-    private static final Duration PROGRESS_EVERY = Duration.ofSeconds(3);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(3);
 
     private final FeedAgent agent;
     private final ShardCopies copies;
@@ -181,8 +181,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private BlockSource source;
     private DataLedger sourceLedger;
     private Serve serve;
-    private long fed;
-    private long checkAsked;
+    private long servedGeneration;
+    private long checkRequested;
     private long checkPassed;
     private String failure;
 
@@ -219,23 +219,23 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                 .onMessage(ShardsOpen.class, this::onShardsOpen)
                 .onMessage(ShardsRefused.class, this::onShardsRefused)
                 .onMessage(FeedStopped.class, this::onFeedStopped)
-                .onMessage(NobodyReads.class, this::onNobodyReads)
+                .onMessage(NobodyReads.class, this::onServingStopped)
                 .onSignal(PostStop.class, signal -> onPostStop())
                 .build();
     }
 
-    private Behavior<Command> onOpen(Open asked) {
+    private Behavior<Command> onOpen(Open command) {
         if (state == State.CLOSING) {
-            refuse(asked, "its shards are being closed");
-        } else if (state != State.IDLE && !asked.request().equals(open.request())) {
+            refuse(command, "its shards are being closed");
+        } else if (state != State.IDLE && !command.request().equals(open.request())) {
             refuse(
-                    asked,
+                    command,
                     "this supervisor already has other shards of run "
                             + open.request().run());
         } else if (failure != null) {
-            refuse(asked, failure);
+            refuse(command, failure);
         } else {
-            open = asked;
+            open = command;
             if (state == State.IDLE) {
                 begin();
             } else if (state == State.OPEN) {
@@ -247,8 +247,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         return this;
     }
 
-    private void refuse(Open asked, String reason) {
-        asked.replyTo().tell(new OpenFailed(asked.request().run(), node, reason));
+    private void refuse(Open command, String reason) {
+        command.replyTo().tell(new OpenFailed(command.request().run(), node, reason));
     }
 
     private void begin() {
@@ -256,7 +256,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         ShardRequest request = open.request();
         HashProgress progress = new HashProgress();
         hashing = progress;
-        getContext().scheduleOnce(PROGRESS_EVERY, getContext().getSelf(), new ProgressDue(progress));
+        getContext().scheduleOnce(PROGRESS_INTERVAL, getContext().getSelf(), new ProgressDue(progress));
         opening = Futures.supply(blocking, () -> RunShards.open(request, copies, progress));
         getContext()
                 .pipeToSelf(
@@ -270,7 +270,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
             if (!progress.isEmpty()) {
                 open.replyTo().tell(new Hashing(run(), progress));
             }
-            getContext().scheduleOnce(PROGRESS_EVERY, getContext().getSelf(), due);
+            getContext().scheduleOnce(PROGRESS_INTERVAL, getContext().getSelf(), due);
         }
         return this;
     }
@@ -285,7 +285,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private Behavior<Command> onShardsOpen(ShardsOpen done) {
         shards = done.shards();
         if (state == State.CLOSING) {
-            return ended();
+            return closeAndStop();
         }
         transition(State.OPEN, "shards are open");
         answerOpened();
@@ -306,7 +306,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     private Behavior<Command> onShardsRefused(ShardsRefused refused) {
         if (state == State.CLOSING) {
-            return ended();
+            return closeAndStop();
         }
         transition(State.IDLE, refused.reason());
         refuse(open, refused.reason());
@@ -331,15 +331,15 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
             return this;
         }
         if (failure != null) {
-            tellFailure();
+            reportFailure();
         } else if (check.number() == checkPassed) {
             open.replyTo().tell(new Checked(run(), checkPassed));
-        } else if (check.number() > checkAsked) {
-            checkAsked = check.number();
-            RunShards present = shards;
+        } else if (check.number() > checkRequested) {
+            checkRequested = check.number();
+            RunShards current = shards;
             // Use a dedicated thread, because the check mostly sleeps and the blocking dispatcher has few threads.
             CompletableFuture<Command> verified = Futures.supply(task -> Daemons.start("shard-check", task), () -> {
-                present.verify(check.sha256(), check.bytesPerSecond());
+                current.verify(check.sha256(), check.bytesPerSecond());
                 return new Verified(check.number());
             });
             getContext().pipeToSelf(verified, (done, error) -> error == null ? done : new FeedStopped(reason(error)));
@@ -348,8 +348,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     }
 
     private Behavior<Command> onVerified(Verified verified) {
-        if (verified.number() == checkAsked) {
-            checkPassed = checkAsked;
+        if (verified.number() == checkRequested) {
+            checkPassed = checkRequested;
             open.replyTo().tell(new Checked(run(), checkPassed));
         }
         return this;
@@ -374,8 +374,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         if (next == null || adding != null) {
             return;
         }
-        RunShards present = shards;
-        adding = Futures.supply(blocking, () -> present.offer(next));
+        RunShards current = shards;
+        adding = Futures.supply(blocking, () -> current.offer(next));
         getContext()
                 .pipeToSelf(adding, (offer, error) -> new Offered(next, offer, error == null ? null : reason(error)));
     }
@@ -408,9 +408,9 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     // ---- feeding
 
-    private Behavior<Command> onServe(Serve asked) {
-        if (state != State.CLOSING && (serve == null || asked.generation() >= serve.generation())) {
-            serve = asked;
+    private Behavior<Command> onServe(Serve command) {
+        if (state != State.CLOSING && (serve == null || command.generation() >= serve.generation())) {
+            serve = command;
             feed();
         }
         return this;
@@ -421,13 +421,13 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
             return;
         }
         if (failure != null) {
-            tellFailure();
+            reportFailure();
             return;
         }
-        if (fed == serve.generation()) {
+        if (servedGeneration == serve.generation()) {
             return;
         }
-        fed = serve.generation();
+        servedGeneration = serve.generation();
         ActorRef<Command> self = getContext().getSelf();
         try {
             if (!serve.ledger().equals(sourceLedger)) {
@@ -448,14 +448,14 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         if (state == State.OPEN && failure == null) {
             failure = stopped.reason();
             getContext().getLog().warn("run {} is no longer fed: {}", run(), failure);
-            tellFailure();
+            reportFailure();
         } else if (state == State.OPEN && shards.damage().isPresent()) {
-            tellFailure();
+            reportFailure();
         }
         return this;
     }
 
-    private void tellFailure() {
+    private void reportFailure() {
         open.replyTo()
                 .tell(shards.damage()
                         .<Answer>map(damage -> new Damaged(run(), damage))
@@ -467,7 +467,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         State before = state;
         transition(State.CLOSING, stop.reason());
         return switch (before) {
-            case IDLE -> ended();
+            case IDLE -> closeAndStop();
             case OPENING, CLOSING -> this;
             case OPEN -> {
                 getContext()
@@ -479,15 +479,15 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         };
     }
 
-    private Behavior<Command> onNobodyReads(NobodyReads answer) {
+    private Behavior<Command> onServingStopped(NobodyReads answer) {
         if (answer.failure() != null) {
             getContext().getLog().warn("shards of run {} stay open: {}", run(), answer.failure());
             shards = null;
         }
-        return ended();
+        return closeAndStop();
     }
 
-    private Behavior<Command> ended() {
+    private Behavior<Command> closeAndStop() {
         if (shards != null) {
             shards.close();
         }
@@ -501,8 +501,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private Behavior<Command> onPostStop() {
         hashing.cancel();
         if (shards != null) {
-            RunShards left = shards;
-            var unused = agent.stopServing(run()).thenRun(left::close);
+            RunShards openShards = shards;
+            var unused = agent.stopServing(run()).thenRun(openShards::close);
         } else if (state == State.OPENING || (state == State.CLOSING && opening != null)) {
             var unused = opening.thenAccept(RunShards::close);
         }

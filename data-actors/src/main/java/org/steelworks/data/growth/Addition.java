@@ -22,8 +22,8 @@ public record Addition(int set, List<String> paths, List<ListedShard> shards, Da
     }
 
     @Override
-    public Addition at(DataPlace found) {
-        return new Addition(set, paths, shards, found);
+    public Addition at(DataPlace position) {
+        return new Addition(set, paths, shards, position);
     }
 
     /** The total number of samples in the shards. */

@@ -9,5 +9,5 @@ public sealed interface DataChange permits Addition, MixtureChange {
     DataPlace place();
 
     /** Returns a copy that takes effect at the given position. */
-    DataChange at(DataPlace found);
+    DataChange at(DataPlace position);
 }

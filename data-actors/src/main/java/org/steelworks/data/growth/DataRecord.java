@@ -19,7 +19,7 @@ import org.steelworks.core.ledger.MixtureRule;
 public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes) {
 
     /** A pending change, and a sentence that describes its effect on the ledger. */
-    public record Effect(DataChange change, String said) {}
+    public record Effect(DataChange change, String description) {}
 
     public DataRecord {
         first = first.stream().map(List::copyOf).toList();
@@ -55,7 +55,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /** Whether any change is pending. */
-    public boolean waits() {
+    public boolean hasPending() {
         return changes.stream().anyMatch(change -> change.place() == null);
     }
 
@@ -70,13 +70,13 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
 
     /** Returns a copy with one more pending change. */
     public DataRecord with(DataChange change) {
-        List<DataChange> longer = new ArrayList<>(changes);
-        longer.add(change.at(null));
-        return new DataRecord(first, longer);
+        List<DataChange> extended = new ArrayList<>(changes);
+        extended.add(change.at(null));
+        return new DataRecord(first, extended);
     }
 
     /** Returns a copy with all pending changes scheduled at the given position. */
-    public DataRecord placed(DataPlace place) {
+    public DataRecord scheduledAt(DataPlace place) {
         return new DataRecord(
                 first,
                 changes.stream()
@@ -115,10 +115,10 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     /**
      * Returns the mixture weights in effect at a step.
      *
-     * @param begun the recipe's initial weights
+     * @param initialWeights the recipe's initial weights
      */
-    public List<Double> weightsOf(long step, List<Double> begun) {
-        List<Double> weights = begun;
+    public List<Double> weightsOf(long step, List<Double> initialWeights) {
+        List<Double> weights = initialWeights;
         for (DataChange change : changes) {
             if (change instanceof MixtureChange mixture
                     && mixture.place() != null
@@ -132,17 +132,17 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     /**
      * Creates a pending change of the mixture weights.
      *
-     * @param named the new weights by set index. Other sets keep their latest weight.
-     * @param begun the recipe's initial weights
+     * @param overrides the new weights by set index. Other sets keep their latest weight.
+     * @param initialWeights the recipe's initial weights
      * @throws IllegalArgumentException if the weights are not valid proportions
      */
-    public MixtureChange mixed(Map<Integer, Double> named, List<Double> begun) {
-        List<Double> newest = begun;
+    public MixtureChange changeWeights(Map<Integer, Double> overrides, List<Double> initialWeights) {
+        List<Double> newest = initialWeights;
         for (DataChange change : changes) {
             newest = change instanceof MixtureChange mixture ? mixture.weights() : newest;
         }
         List<Double> weights = new ArrayList<>(newest);
-        named.forEach(weights::set);
+        overrides.forEach(weights::set);
         return new MixtureChange(weights, null);
     }
 
@@ -156,7 +156,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
         for (int set = 0; set < first.size(); set++) {
             candidates.addAll(candidates(set, first.get(set)));
         }
-        return accepted(AppendRule.decide(DataLedger.empty(Mixture.wholeWeights(weights)), candidates, 0))
+        return accepted(AppendRule.decide(DataLedger.empty(Mixture.integerWeights(weights)), candidates, 0))
                 .ledger();
     }
 
@@ -198,7 +198,7 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     /** Returns why a change is invalid, or null if it is valid. See {@link #ledger} for the other arguments. */
     public String refusal(DataChange change, List<Double> weights, int globalBatch) {
         // Validity does not depend on when the change takes effect.
-        DataRecord all = placed(place());
+        DataRecord all = scheduledAt(place());
         AppendRule.Decision decision = decide(all.ledger(weights, globalBatch), change, place(), globalBatch);
         return decision instanceof AppendRule.Refuse refuse ? refuse.reason() : null;
     }

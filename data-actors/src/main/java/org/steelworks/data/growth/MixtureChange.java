@@ -11,19 +11,19 @@ import org.steelworks.core.ledger.Mixture;
  * @param place when the change takes effect, or null while it is pending
  */
 public record MixtureChange(List<Double> weights, DataPlace place) implements DataChange {
-    /** @throws IllegalArgumentException if the weights are not valid proportions. See {@link Mixture#wholeWeights}. */
+    /** @throws IllegalArgumentException if the weights are not valid proportions. See {@link Mixture#integerWeights}. */
     public MixtureChange {
         weights = List.copyOf(weights);
-        Mixture.wholeWeights(weights);
+        Mixture.integerWeights(weights);
     }
 
     @Override
-    public MixtureChange at(DataPlace found) {
-        return new MixtureChange(weights, found);
+    public MixtureChange at(DataPlace position) {
+        return new MixtureChange(weights, position);
     }
 
     /** Returns the weights as integers, as stored in the data ledger. */
     public List<Long> wholeWeights() {
-        return Mixture.wholeWeights(weights);
+        return Mixture.integerWeights(weights);
     }
 }

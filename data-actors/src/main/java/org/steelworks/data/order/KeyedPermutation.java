@@ -22,7 +22,7 @@ package org.steelworks.data.order;
 public final class KeyedPermutation {
     static final int ROUNDS = 8;
     private static final long GOLDEN = 0x9E3779B97F4A7C15L;
-    private static final long LARGEST = 1L << 62;
+    private static final long MAX_SIZE = 1L << 62;
 
     private final long n;
     private final int halfBits;
@@ -36,7 +36,7 @@ public final class KeyedPermutation {
      * @param pass the 0-based epoch within that segment
      */
     public KeyedPermutation(long n, long seed, long key, long pass) {
-        if (n < 1 || n > LARGEST) {
+        if (n < 1 || n > MAX_SIZE) {
             throw new IllegalArgumentException("a permutation has 1 to 2^62 elements, not " + n);
         }
         this.n = n;

@@ -16,9 +16,9 @@ final class OriginalDraws {
     private static final int WINDOW = 1 << 16;
 
     private final long seed;
-    private final double[] cumulated;
+    private final double[] cumulativeWeights;
     private final int[] sets = new int[WINDOW];
-    private final long[] within = new long[WINDOW];
+    private final long[] indexInSet = new long[WINDOW];
 
     private PythonRandom generator;
     private long[] counts;
@@ -28,11 +28,11 @@ final class OriginalDraws {
         List<Long> weights = ledger.sets().stream().map(SetLedger::weight).toList();
         double sum = weights.stream().mapToLong(weight -> weight).sum();
         this.seed = seed;
-        this.cumulated = new double[weights.size()];
+        this.cumulativeWeights = new double[weights.size()];
         double total = 0;
-        for (int set = 0; set < cumulated.length; set++) {
+        for (int set = 0; set < cumulativeWeights.length; set++) {
             total += weights.get(set) / sum;
-            cumulated[set] = total;
+            cumulativeWeights[set] = total;
         }
         restart();
     }
@@ -46,28 +46,28 @@ final class OriginalDraws {
             drawWindow();
         }
         int i = (int) (sample - windowStart);
-        return new Mixture.Draw(sets[i], within[i]);
+        return new Mixture.Draw(sets[i], indexInSet[i]);
     }
 
     private void restart() {
         generator = new PythonRandom(seed);
-        counts = new long[cumulated.length];
+        counts = new long[cumulativeWeights.length];
         windowStart = 0;
         drawWindow();
     }
 
     private void drawWindow() {
         for (int i = 0; i < WINDOW; i++) {
-            int set = choose(generator.random() * cumulated[cumulated.length - 1]);
+            int set = choose(generator.random() * cumulativeWeights[cumulativeWeights.length - 1]);
             sets[i] = set;
-            within[i] = counts[set]++;
+            indexInSet[i] = counts[set]++;
         }
     }
 
     /** Like {@code bisect_right} on the cumulative weights, excluding the last. */
     private int choose(double point) {
         int set = 0;
-        while (set < cumulated.length - 1 && point >= cumulated[set]) {
+        while (set < cumulativeWeights.length - 1 && point >= cumulativeWeights[set]) {
             set++;
         }
         return set;

@@ -38,7 +38,7 @@ public final class PythonRandom {
             throw new IllegalArgumentException("a sample of " + count + " of " + n);
         }
         int[] drawn = new int[count];
-        if (n <= fewest(count)) {
+        if (n <= maxPoolSize(count)) {
             int[] pool = new int[n];
             Arrays.setAll(pool, i -> i);
             for (int i = 0; i < count; i++) {
@@ -61,7 +61,7 @@ public final class PythonRandom {
     }
 
     /** CPython's {@code setsize}. Populations up to this size are sampled from a list instead of by rejection. */
-    private static long fewest(int count) {
+    private static long maxPoolSize(int count) {
         long table = 1;
         while (table < 3L * count) {
             table *= 4;

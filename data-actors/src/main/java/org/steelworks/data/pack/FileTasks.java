@@ -48,7 +48,7 @@ final class FileTasks implements Closeable {
         this.offset = from.offset();
         this.toSkip = from.records();
         try {
-            input = encoder.isOriginal()
+            input = encoder.usesSteelLlmRules()
                     ? new PackInput(file, new FormatScan.Found(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
                     : PackInput.open(file, encoder.rules().fields());
         } catch (FormatScan.NotRead e) {
@@ -123,7 +123,7 @@ final class FileTasks implements Closeable {
 
     private Callable<PackBatch> streamed(long skip) throws IOException {
         if (stream == null) {
-            stream = encoder.isOriginal() ? compressedLines() : input.records();
+            stream = encoder.usesSteelLlmRules() ? compressedLines() : input.records();
             skip(stream.records(), skip);
         }
         List<RawLine> records = new ArrayList<>();
@@ -144,11 +144,11 @@ final class FileTasks implements Closeable {
 
     private OpenRecords compressedLines() throws IOException {
         RawFile.Counted counted = RawFile.open(file.path(), 0);
-        return new OpenRecords(lines(RawFile.unpacked(file.name(), counted)), counted::count);
+        return new OpenRecords(lines(RawFile.decompressed(file.name(), counted)), counted::count);
     }
 
     private RecordSource lines(InputStream in) {
-        return new LineSource(in, 0, Long.MAX_VALUE, PackInput.LONGEST_LINE, encoder.isOriginal());
+        return new LineSource(in, 0, Long.MAX_VALUE, PackInput.MAX_LINE_BYTES, encoder.usesSteelLlmRules());
     }
 
     private List<RawLine> rest(RecordSource source, long skip) throws IOException {
@@ -172,13 +172,13 @@ final class FileTasks implements Closeable {
         long blank = source.blankLines();
         RawLine line = PackInput.next(source);
         // A blank line is reported as a problem, but Steel-LLM parses it like any other row.
-        return encoder.isOriginal() && source.blankLines() > blank
+        return encoder.usesSteelLlmRules() && source.blankLines() > blank
                 ? new RawLine(line.number(), line.index(), line.bytes(), "", false)
                 : line;
     }
 
     private long blankLines(RecordSource source) {
-        return encoder.isOriginal() ? 0 : source.blankLines();
+        return encoder.usesSteelLlmRules() ? 0 : source.blankLines();
     }
 
     private PackBatch last(List<PackBatch.Row> rows, long blankLines) {

@@ -50,7 +50,7 @@ record InputFiles(List<Input> files, List<String> notes) {
             }
             List<Path> files = candidates(root, name -> ENDINGS.stream().anyMatch(name::endsWith), notes);
             if (files.isEmpty() && !jsonlOnly) {
-                files = candidates(root, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED)::takes, notes);
+                files = candidates(root, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED)::accepts, notes);
             }
             for (Path file : files) {
                 if (seen.add(file.toRealPath())) {
@@ -74,8 +74,8 @@ record InputFiles(List<Input> files, List<String> notes) {
             return List.of(root);
         }
         List<Path> files = new ArrayList<>();
-        PassedOver passedOver = new PassedOver();
-        for (Path file : FolderFiles.of(root, NameRule.ANY, passedOver)) {
+        PassedOver skipped = new PassedOver();
+        for (Path file : FolderFiles.of(root, NameRule.ANY, skipped)) {
             String name = file.getFileName().toString();
             if (NOT_DOCUMENTS.contains(name)) {
                 String note = file + " was skipped: steel prepare writes it next to its documents";
@@ -88,8 +88,8 @@ record InputFiles(List<Input> files, List<String> notes) {
         }
         // The results of steel prepare are named after inputs that the user chose.
         boolean prepared = Files.exists(root.resolve("report.json"));
-        List<Path> kept = prepared ? files : DatasetFolder.withoutHeldOut(root, files, passedOver);
-        passedOver.told().stream().filter(note -> !notes.contains(note)).forEach(notes::add);
+        List<Path> kept = prepared ? files : DatasetFolder.withoutHeldOut(root, files, skipped);
+        skipped.summarize().stream().filter(note -> !notes.contains(note)).forEach(notes::add);
         return kept;
     }
 

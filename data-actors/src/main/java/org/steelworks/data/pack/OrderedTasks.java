@@ -20,12 +20,12 @@ import org.steelworks.core.io.Daemons;
  */
 public final class OrderedTasks<R> implements AutoCloseable {
     private final ExecutorService threads;
-    private final int window;
+    private final int maxInFlight;
     private final Deque<Future<R>> running = new ArrayDeque<>();
 
     /** @param name the name of the worker threads */
     public OrderedTasks(String name, int parallelism) {
-        this.window = 2 * parallelism + 1;
+        this.maxInFlight = 2 * parallelism + 1;
         this.threads = Executors.newFixedThreadPool(parallelism, Daemons.named(name));
     }
 
@@ -33,14 +33,14 @@ public final class OrderedTasks<R> implements AutoCloseable {
     public void add(Callable<R> task, Consumer<R> ready) {
         submit(task);
         while (isFull()) {
-            handOver(ready);
+            deliverNext(ready);
         }
     }
 
     /** Waits for all submitted tasks and delivers their results. */
     public void flush(Consumer<R> ready) {
         while (!running.isEmpty()) {
-            handOver(ready);
+            deliverNext(ready);
         }
     }
 
@@ -50,7 +50,7 @@ public final class OrderedTasks<R> implements AutoCloseable {
     }
 
     boolean isFull() {
-        return running.size() >= window;
+        return running.size() >= maxInFlight;
     }
 
     boolean isEmpty() {
@@ -62,7 +62,7 @@ public final class OrderedTasks<R> implements AutoCloseable {
         return !running.isEmpty() && running.peek().isDone();
     }
 
-    private void handOver(Consumer<R> ready) {
+    private void deliverNext(Consumer<R> ready) {
         try {
             ready.accept(take());
         } catch (IOException e) {

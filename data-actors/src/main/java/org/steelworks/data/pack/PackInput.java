@@ -22,13 +22,13 @@ import org.steelworks.text.encoding.Encoding;
 
 /** Reads the texts of one input file, with the same readers as preprocessing. */
 record PackInput(InputFiles.Input file, FormatScan.Found found) {
-    static final int LONGEST_LINE = 1 << 29;
+    static final int MAX_LINE_BYTES = 1 << 29;
 
     private static final int REPORT_EVERY_ROWS = 256;
     /** Parses preprocessing output, whose {@code text} field may be empty. */
     private static final RawParser PLAIN = RawFormat.JSONL.parser(ReadingRules.CORRECTED, TextField.TEXT);
     /** The document size limit for files that are not read line by line. */
-    private static final int LONGEST_DOCUMENT = 64 << 20;
+    private static final int MAX_DOCUMENT_BYTES = 64 << 20;
 
     /** A row's text, or the reason why it was rejected. The other component is null. */
     record Row(String text, Reject reject) {}
@@ -36,7 +36,7 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
     static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
         FormatScan.Found found = fields == FieldRule.WANJUAN
                 ? new FormatScan.Found(RawFormat.WANJUAN, Container.LINES, Encoding.UTF_8)
-                : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.USUAL, LONGEST_LINE).found();
+                : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.DEFAULT, MAX_LINE_BYTES).found();
         return new PackInput(file, found);
     }
 
@@ -61,8 +61,8 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
 
     /** Opens the file at its start. */
     OpenRecords records() throws IOException {
-        int longest = found.container() == Container.LINES ? LONGEST_LINE : LONGEST_DOCUMENT;
-        Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(found.encoding());
+        int maxBytes = found.container() == Container.LINES ? MAX_LINE_BYTES : MAX_DOCUMENT_BYTES;
+        Reading reading = Reading.whole(maxBytes, ReadingRules.CORRECTED).withEncoding(found.encoding());
         return OpenRecords.open(
                 file.path(), file.name(), found.container(), found.format().columns(TextField.TEXT), reading);
     }

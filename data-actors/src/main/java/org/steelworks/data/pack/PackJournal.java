@@ -60,7 +60,7 @@ final class PackJournal implements Closeable {
     private boolean failed;
 
     PackJournal(ShardFolder out, String options, InputStamps inputs) throws IOException {
-        this.folder = out.aside();
+        this.folder = out.staging();
         this.options = options;
         this.inputs = inputs;
         this.file = FileChannel.open(

@@ -66,12 +66,12 @@ final class PackProcess {
             if (group.isEmpty()) {
                 point = pointAt(position.plus(i));
             }
-            take(file, batch.rows().get(i));
+            addRow(file, batch.rows().get(i));
         }
         shared.tally().blankLines(batch.blankLines());
         if (stopped() || batch.boundary() == PackBatch.Boundary.FILE) {
             // Steel-LLM counts the accepted rows of each file, so a group never spans files.
-            release(file, 0);
+            writeGroup(file, 0);
             position = InputPosition.startOf(position.file() + 1);
             shared.tally().fileDone(file);
         } else {
@@ -80,7 +80,7 @@ final class PackProcess {
         }
     }
 
-    private void take(InputFiles.Input file, PackBatch.Row row) throws IOException {
+    private void addRow(InputFiles.Input file, PackBatch.Row row) throws IOException {
         long line = position.lines() + row.number();
         if (row instanceof PackBatch.Rejected rejected) {
             shared.quarantine().add(new Reject(file.name(), line, rejected.reason(), rejected.excerpt()));
@@ -91,12 +91,12 @@ final class PackProcess {
         }
         group.add(((PackBatch.Document) row).at(line));
         if (group.size() == shared.groupRows()) {
-            release(file, line);
+            writeGroup(file, line);
         }
     }
 
     /** Writes the group. By Steel-LLM's rules, a text that cannot be encoded stops the process. */
-    private void release(InputFiles.Input file, long line) throws IOException {
+    private void writeGroup(InputFiles.Input file, long line) throws IOException {
         for (PackBatch.Document document : group) {
             if (document.ids() == null) {
                 stop(file, line, "a text of the group holds half of a surrogate pair");

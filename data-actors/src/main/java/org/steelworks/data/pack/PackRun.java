@@ -131,7 +131,7 @@ public final class PackRun {
                 journal.close();
                 folder.cleanUp();
             } else if (!journal.shards().isEmpty()) {
-                notices.accept(journal.shards().size() + " finished shards are kept in " + folder.aside()
+                notices.accept(journal.shards().size() + " finished shards are kept in " + folder.staging()
                         + "; run the same command to resume");
             }
         } catch (IOException | RuntimeException e) {
@@ -145,7 +145,7 @@ public final class PackRun {
         Tally tally = new Tally(
                 inputs.bytes(), listener, resumed.counts(), journal.shards().size());
         int groupRows = spec.rules() instanceof PackRules.Original original ? original.groupRows() : 1;
-        try (RejectLog quarantine = new RejectLog(folder.aside(), resumed)) {
+        try (RejectLog quarantine = new RejectLog(folder.staging(), resumed)) {
             PackProcess.Shared shared = new PackProcess.Shared(plan, quarantine, tally, journal, groupRows);
             for (int process = journal.remainders().size();
                     process < plan.shares().size();
@@ -171,7 +171,7 @@ public final class PackRun {
         PackPlan.Share share = plan.shares().get(process);
         int finished = shared.journal().shardsOf(process);
         try (BatchReader reader = new BatchReader(share.files(), from.position(), encoder, spec.parallelism());
-                ShardWriter writer = new ShardWriter(folder.aside(), share.prefix(), format, finished);
+                ShardWriter writer = new ShardWriter(folder.staging(), share.prefix(), format, finished);
                 SourceWriter sources = writer.sources(eos())) {
             Packer packer = new Packer(spec.shardTokens(), writer, finished, from.tokens());
             new PackProcess(shared, process, writer, sources, packer).run(reader, from.position());
@@ -179,7 +179,7 @@ public final class PackRun {
     }
 
     private int eos() throws InvalidTokenizer {
-        return tokenizer.special().eos().orElseThrow(() -> unnamed("eos_token", "ends each document"));
+        return tokenizer.special().eos().orElseThrow(() -> missingSpecialToken("eos_token", "ends each document"));
     }
 
     /** Llama's and Mistral's tokenizers name no pad token. */
@@ -187,7 +187,7 @@ public final class PackRun {
         return tokenizer.special().pad().orElse(eos());
     }
 
-    private InvalidTokenizer unnamed(String key, String use) {
+    private InvalidTokenizer missingSpecialToken(String key, String use) {
         return new InvalidTokenizer(tokenizer + ": names no " + key + ", which " + use + "; set \"" + key
                 + "\" in tokenizer_config.json to a token of its vocabulary");
     }

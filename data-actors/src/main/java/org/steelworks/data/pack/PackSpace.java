@@ -9,7 +9,7 @@ import org.steelworks.data.shard.format.TokenType;
 /** Estimates the size of the shards from a sample of the inputs, and compares it with the free disk space. */
 record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType type) {
     /** Even compressed text stays below this. If that many tokens fit, no sample is needed. */
-    private static final int MOST_TOKENS_PER_BYTE = 8;
+    private static final int MAX_TOKENS_PER_BYTE = 8;
 
     private static final int SAMPLES = 8;
     /** Several times what the readers of compressed files and tables read ahead. */
@@ -22,7 +22,7 @@ record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType
      * @param written the size of the finished shards
      */
     Optional<String> check(long free, long written) throws IOException {
-        if (bytesOf((double) inputs.bytes() * MOST_TOKENS_PER_BYTE) - written <= free) {
+        if (bytesOf((double) inputs.bytes() * MAX_TOKENS_PER_BYTE) - written <= free) {
             return Optional.empty();
         }
         double total = bytesOf(inputs.bytes() * tokensPerByte());
@@ -42,7 +42,7 @@ record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType
     }
 
     private double bytesOf(double tokens) {
-        boolean padded = !encoder.isOriginal() && !(spec.cutsSingleShard() && tokens < spec.shardTokens());
+        boolean padded = !encoder.usesSteelLlmRules() && !(spec.cutsSingleShard() && tokens < spec.shardTokens());
         return (padded ? Math.ceil(tokens / spec.shardTokens()) * spec.shardTokens() : tokens) * type.bytes();
     }
 

@@ -18,7 +18,7 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
 
-    boolean isOriginal() {
+    boolean usesSteelLlmRules() {
         return rules instanceof PackRules.Original;
     }
 
@@ -31,7 +31,7 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
             RawLine numbered = fromStart
                     ? line
                     : new RawLine(line.number() + 1, line.index(), line.bytes(), line.problem(), line.last());
-            rows.add(isOriginal() ? original(line) : corrected(line.number(), input.row(parser, numbered)));
+            rows.add(usesSteelLlmRules() ? encodeLikeSteelLlm(line) : corrected(line.number(), input.row(parser, numbered)));
         }
         return rows;
     }
@@ -51,10 +51,10 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
         return new PackBatch.Document(number, ids, ids != null && SourceWriter.isDelimited(ids, eos));
     }
 
-    private PackBatch.Row original(RawLine line) {
+    private PackBatch.Row encodeLikeSteelLlm(RawLine line) {
         if (!line.problem().isEmpty()) {
             return new PackBatch.Rejected(
-                    line.number(), "the line is longer than " + PackInput.LONGEST_LINE + " bytes", "", true);
+                    line.number(), "the line is longer than " + PackInput.MAX_LINE_BYTES + " bytes", "", true);
         }
         String json;
         try {

@@ -84,57 +84,57 @@ public final class FeedRule {
     /**
      * Decides on the next action. Call it after every change.
      *
-     * @param seats all nodes, including the coordinator's
+     * @param candidates all nodes, including the coordinator's
      * @param current the index of the feeding node, or -1
-     * @param left why the previous feeding node is no longer a candidate, or empty
-     * @param begins whether the run is new. If so, all nodes must reply first, so that their shards can be compared.
+     * @param failoverReason why the previous feeding node is no longer a candidate, or empty
+     * @param isNewRun whether the run is new. If so, all nodes must reply first, so that their shards can be compared.
      */
     public static Decision decide(
-            List<Seat> seats, int current, Reason left, boolean begins, Others others, Again again) {
-        Seat now = current < 0 ? null : seats.get(current);
-        if (now != null && now.standing() == Standing.HAS) {
-            return new Keep(ReasonCode.FEED_STAYS.of(now.node()));
+            List<Seat> candidates, int current, Reason failoverReason, boolean isNewRun, Others others, Again retry) {
+        Seat currentNode = current < 0 ? null : candidates.get(current);
+        if (currentNode != null && currentNode.standing() == Standing.HAS) {
+            return new Keep(ReasonCode.FEED_STAYS.of(currentNode.node()));
         }
-        List<String> asked = names(seats, Standing.ASKED);
-        if (begins && !asked.isEmpty()) {
-            return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", asked)));
+        List<String> opening = names(candidates, Standing.ASKED);
+        if (isNewRun && !opening.isEmpty()) {
+            return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", opening)));
         }
-        int next = withShards(seats);
+        int next = withShards(candidates);
         if (next >= 0) {
             return new Take(
-                    next, (now == null ? left : said(now)).and(taking(seats.get(next), now == null && left.isEmpty())));
+                    next, (currentNode == null ? failoverReason : lossReason(currentNode)).and(selectionReason(candidates.get(next), currentNode == null && failoverReason.isEmpty())));
         }
-        if (!asked.isEmpty()) {
-            return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", asked)));
+        if (!opening.isEmpty()) {
+            return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", opening)));
         }
-        boolean broke = seats.stream().anyMatch(seat -> seat.standing() == Standing.BROKE);
-        boolean unasked = seats.stream().anyMatch(seat -> seat.standing() == Standing.UNASKED);
+        boolean broke = candidates.stream().anyMatch(candidate -> candidate.standing() == Standing.BROKE);
+        boolean unasked = candidates.stream().anyMatch(candidate -> candidate.standing() == Standing.UNASKED);
         if (unasked && others == Others.AWAITED && !broke) {
-            return waiting(ReasonCode.FEED_AWAITS_NODES.of(), seats, again);
+            return waiting(ReasonCode.FEED_AWAITS_NODES.of(), candidates, retry);
         }
         if (unasked) {
-            return new AskOwn(withReasons(ReasonCode.NO_DATA_NODE_HAS_SHARDS.of(), seats));
+            return new AskOwn(withReasons(ReasonCode.NO_DATA_NODE_HAS_SHARDS.of(), candidates));
         }
-        if (now != null && now.standing() == Standing.SILENT) {
-            return waiting(withReasons(ReasonCode.ONLY_FEED_SILENT.of(now.node()), seats), seats, again);
+        if (currentNode != null && currentNode.standing() == Standing.SILENT) {
+            return waiting(withReasons(ReasonCode.ONLY_FEED_SILENT.of(currentNode.node()), candidates), candidates, retry);
         }
         if (!broke && others != Others.NONE) {
-            return waiting(ReasonCode.FEED_AWAITS_SHARDS.of(nobody(seats)), seats, again);
+            return waiting(ReasonCode.FEED_AWAITS_SHARDS.of(noFeedReason(candidates)), candidates, retry);
         }
-        return again.beforeFailing() && lacking(seats) ? new AskAgain(true, nobody(seats)) : new Fail(nobody(seats));
+        return retry.beforeFailing() && anyLacksShards(candidates) ? new AskAgain(true, noFeedReason(candidates)) : new Fail(noFeedReason(candidates));
     }
 
-    private static Decision waiting(Reason reason, List<Seat> seats, Again again) {
-        return again.due() && lacking(seats) ? new AskAgain(false, reason) : new Wait(reason);
+    private static Decision waiting(Reason reason, List<Seat> candidates, Again retry) {
+        return retry.due() && anyLacksShards(candidates) ? new AskAgain(false, reason) : new Wait(reason);
     }
 
-    private static boolean lacking(List<Seat> seats) {
-        return seats.stream().anyMatch(seat -> seat.standing() == Standing.LACKS);
+    private static boolean anyLacksShards(List<Seat> candidates) {
+        return candidates.stream().anyMatch(candidate -> candidate.standing() == Standing.LACKS);
     }
 
-    private static List<String> names(List<Seat> seats, Standing standing) {
-        return seats.stream()
-                .filter(seat -> seat.standing() == standing)
+    private static List<String> names(List<Seat> candidates, Standing standing) {
+        return candidates.stream()
+                .filter(candidate -> candidate.standing() == standing)
                 .map(Seat::node)
                 .toList();
     }
@@ -142,20 +142,20 @@ public final class FeedRule {
     /**
      * Returns the index of the first data node with the shards, else of the coordinator's node if it has them, else -1.
      */
-    private static int withShards(List<Seat> seats) {
-        int own = -1;
-        for (int i = 0; i < seats.size(); i++) {
-            if (seats.get(i).standing() == Standing.HAS) {
-                if (!seats.get(i).own()) {
+    private static int withShards(List<Seat> candidates) {
+        int coordinatorIndex = -1;
+        for (int i = 0; i < candidates.size(); i++) {
+            if (candidates.get(i).standing() == Standing.HAS) {
+                if (!candidates.get(i).own()) {
                     return i;
                 }
-                own = i;
+                coordinatorIndex = i;
             }
         }
-        return own;
+        return coordinatorIndex;
     }
 
-    private static Reason said(Seat lost) {
+    private static Reason lossReason(Seat lost) {
         return switch (lost.standing()) {
             case SILENT -> ReasonCode.FEED_SILENT.of(lost.node());
             case ASKED -> ReasonCode.FEED_OUTDATED.of(lost.node());
@@ -163,21 +163,21 @@ public final class FeedRule {
         };
     }
 
-    private static Reason taking(Seat next, boolean first) {
+    private static Reason selectionReason(Seat next, boolean first) {
         return first ? ReasonCode.FEED_CHOSEN.of(next.node()) : ReasonCode.FEED_REPLACED.of(next.node());
     }
 
-    private static Reason withReasons(Reason what, List<Seat> seats) {
-        Reason said = Reason.all(seats.stream()
-                .filter(seat -> !seat.reason().isEmpty())
-                .map(seat -> ReasonCode.NAMED.of(seat.node(), seat.reason()))
+    private static Reason withReasons(Reason summary, List<Seat> candidates) {
+        Reason details = Reason.all(candidates.stream()
+                .filter(candidate -> !candidate.reason().isEmpty())
+                .map(candidate -> ReasonCode.NAMED.of(candidate.node(), candidate.reason()))
                 .toList());
-        return said.isEmpty() ? what : ReasonCode.NAMED.of(what, said);
+        return details.isEmpty() ? summary : ReasonCode.NAMED.of(summary, details);
     }
 
-    private static Reason nobody(List<Seat> seats) {
-        return seats.size() == 1
-                ? Reason.plain(seats.get(0).reason())
-                : withReasons(ReasonCode.NO_NODE_HAS_SHARDS.of(), seats);
+    private static Reason noFeedReason(List<Seat> candidates) {
+        return candidates.size() == 1
+                ? Reason.plain(candidates.get(0).reason())
+                : withReasons(ReasonCode.NO_NODE_HAS_SHARDS.of(), candidates);
     }
 }

@@ -18,13 +18,13 @@ final class ArchiveStream extends BlockStream {
     private static final int CHECKSUM_AT = 148;
     private static final int CHECKSUM_BYTES = 8;
     private static final int TYPE_AT = 156;
-    private static final String ENDING = ".jsonl";
+    private static final String EXTENSION = ".jsonl";
     /** The size limit of an extended header, which is an entry that describes the next entry. */
-    private static final int LONGEST_NOTE = 1 << 16;
+    private static final int MAX_EXTENDED_HEADER_BYTES = 1 << 16;
 
     private final InputStream in;
     private final byte[] header = new byte[BLOCK];
-    private long left;
+    private long remaining;
     private long padding;
     /** The next entry's name from an extended header, or empty if there is none. */
     private String longName = "";
@@ -32,7 +32,7 @@ final class ArchiveStream extends BlockStream {
     /** The next entry's size from an extended header, or negative if there is none. */
     private long longSize = -1;
 
-    private boolean any;
+    private boolean foundFile;
     private boolean lineOpen;
     private boolean ended;
 
@@ -45,7 +45,7 @@ final class ArchiveStream extends BlockStream {
         if (length == 0) {
             return 0;
         }
-        if (left == 0) {
+        if (remaining == 0) {
             if (lineOpen) {
                 lineOpen = false;
                 into[from] = '\n';
@@ -55,11 +55,11 @@ final class ArchiveStream extends BlockStream {
                 return -1;
             }
         }
-        int read = in.read(into, from, (int) Math.min(length, left));
+        int read = in.read(into, from, (int) Math.min(length, remaining));
         if (read < 0) {
-            throw endsEarly();
+            throw truncated();
         }
-        left -= read;
+        remaining -= read;
         lineOpen = into[from + read - 1] != '\n';
         return read;
     }
@@ -80,55 +80,55 @@ final class ArchiveStream extends BlockStream {
                 return end();
             }
             if (read < BLOCK) {
-                throw endsEarly();
+                throw truncated();
             }
-            checkSum();
-            long size = longSize < 0 || isNote() ? size() : longSize;
+            verifyChecksum();
+            long size = longSize < 0 || isExtendedHeader() ? size() : longSize;
             padding = (BLOCK - size % BLOCK) % BLOCK;
             if (isJsonl()) {
-                any = true;
-                forgetNote();
-                left = size;
-                if (left > 0) {
+                foundFile = true;
+                clearExtendedHeader();
+                remaining = size;
+                if (remaining > 0) {
                     return true;
                 }
-            } else if (isNote() && size <= LONGEST_NOTE) {
-                takeNote(new String(in.readNBytes((int) size), StandardCharsets.UTF_8));
+            } else if (isExtendedHeader() && size <= MAX_EXTENDED_HEADER_BYTES) {
+                parseExtendedHeader(new String(in.readNBytes((int) size), StandardCharsets.UTF_8));
             } else {
                 skip(size, in);
-                forgetNote();
+                clearExtendedHeader();
             }
         }
     }
 
     private boolean end() throws DamagedInput {
         ended = true;
-        if (!any) {
-            throw new DamagedInput("the archive holds no file that ends in " + ENDING);
+        if (!foundFile) {
+            throw new DamagedInput("the archive holds no file that ends in " + EXTENSION);
         }
         return false;
     }
 
     private boolean isJsonl() {
         String name = longName.isEmpty() ? text(0, NAME_BYTES) : longName;
-        String last = name.substring(name.lastIndexOf('/') + 1);
+        String fileName = name.substring(name.lastIndexOf('/') + 1);
         boolean regular = header[TYPE_AT] == '0' || header[TYPE_AT] == 0;
         // macOS stores file attributes in extra entries whose names start with "._".
-        return regular && last.endsWith(ENDING) && !last.startsWith("._");
+        return regular && fileName.endsWith(EXTENSION) && !fileName.startsWith("._");
     }
 
     /** Whether the entry is an extended header for the next entry, in GNU (L) or POSIX (x) format. */
-    private boolean isNote() {
+    private boolean isExtendedHeader() {
         return header[TYPE_AT] == 'L' || header[TYPE_AT] == 'x';
     }
 
-    private void takeNote(String note) {
+    private void parseExtendedHeader(String content) {
         if (header[TYPE_AT] == 'L') {
-            longName = note.replace("\0", "");
+            longName = content.replace("\0", "");
             return;
         }
         // Each line has the form "length key=value".
-        for (String line : (Iterable<String>) note.lines()::iterator) {
+        for (String line : (Iterable<String>) content.lines()::iterator) {
             String entry = line.substring(line.indexOf(' ') + 1);
             if (entry.startsWith("path=")) {
                 longName = entry.substring("path=".length());
@@ -138,7 +138,7 @@ final class ArchiveStream extends BlockStream {
         }
     }
 
-    private void forgetNote() {
+    private void clearExtendedHeader() {
         longName = "";
         longSize = -1;
     }
@@ -148,7 +148,7 @@ final class ArchiveStream extends BlockStream {
             long size = 0;
             for (int i = 1; i < SIZE_BYTES; i++) {
                 if (size >>> 48 != 0) {
-                    throw noEntry();
+                    throw invalidHeader();
                 }
                 size = size << 8 | (header[SIZE_AT + i] & 0xFF);
             }
@@ -157,14 +157,14 @@ final class ArchiveStream extends BlockStream {
         return octal(SIZE_AT, SIZE_BYTES);
     }
 
-    private void checkSum() throws DamagedInput {
+    private void verifyChecksum() throws DamagedInput {
         long sum = 0;
         for (int i = 0; i < BLOCK; i++) {
-            boolean own = i >= CHECKSUM_AT && i < CHECKSUM_AT + CHECKSUM_BYTES;
-            sum += own ? ' ' : header[i] & 0xFF;
+            boolean inChecksumField = i >= CHECKSUM_AT && i < CHECKSUM_AT + CHECKSUM_BYTES;
+            sum += inChecksumField ? ' ' : header[i] & 0xFF;
         }
         if (sum != octal(CHECKSUM_AT, CHECKSUM_BYTES)) {
-            throw noEntry();
+            throw invalidHeader();
         }
     }
 
@@ -173,11 +173,11 @@ final class ArchiveStream extends BlockStream {
         try {
             return digits.isEmpty() ? 0 : Long.parseUnsignedLong(digits, 8);
         } catch (NumberFormatException e) {
-            throw noEntry();
+            throw invalidHeader();
         }
     }
 
-    private static DamagedInput noEntry() {
+    private static DamagedInput invalidHeader() {
         return new DamagedInput(
                 "this is not a tar archive, or it is damaged: an entry's header is invalid; the rest was not "
                         + "read");
@@ -204,11 +204,11 @@ final class ArchiveStream extends BlockStream {
         try {
             from.skipNBytes(bytes);
         } catch (EOFException e) {
-            throw endsEarly();
+            throw truncated();
         }
     }
 
-    private static DamagedInput endsEarly() {
+    private static DamagedInput truncated() {
         return new DamagedInput("the archive ends in the middle of an entry; the rest was not read");
     }
 }

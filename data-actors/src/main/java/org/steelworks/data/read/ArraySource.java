@@ -13,19 +13,19 @@ import org.steelworks.data.read.record.RecordSource;
  */
 final class ArraySource implements RecordSource {
     /** How many bytes after the end of the array are read for the error report. */
-    private static final int REST = 1 << 16;
+    private static final int MAX_TRAILING_BYTES = 1 << 16;
 
     private final ByteCursor in;
-    private final int longest;
+    private final int maxBytes;
     private boolean begun;
     private boolean closed;
     private boolean ended;
     private long elements;
 
-    /** @param longest the maximum size of an element, in bytes */
-    ArraySource(InputStream in, int longest) {
+    /** @param maxBytes the maximum size of an element, in bytes */
+    ArraySource(InputStream in, int maxBytes) {
         this.in = new ByteCursor(in);
-        this.longest = longest;
+        this.maxBytes = maxBytes;
     }
 
     @Override
@@ -33,14 +33,14 @@ final class ArraySource implements RecordSource {
         if (ended) {
             return null;
         }
-        JsonValueBytes element = new JsonValueBytes(longest);
+        JsonValueBytes element = new JsonValueBytes(maxBytes);
         try {
-            if (!begun && !begins()) {
-                return broken(element, "the file is not a JSON array; name the format that it has");
+            if (!begun && !readArrayStart()) {
+                return fatalError(element, "the file is not a JSON array; name the format that it has");
             }
-            return closed ? behindArray(element) : read(element);
+            return closed ? readTrailingData(element) : read(element);
         } catch (DamagedInput e) {
-            return broken(element, e.getMessage());
+            return fatalError(element, e.getMessage());
         }
     }
 
@@ -60,20 +60,20 @@ final class ArraySource implements RecordSource {
     }
 
     /** Reads the opening bracket, and the closing bracket if the array is empty. Returns false if there is no array. */
-    private boolean begins() throws IOException {
+    private boolean readArrayStart() throws IOException {
         begun = true;
-        int first = skipBlanks();
+        int first = skipWhitespace();
         if (first == 0xEF) {
             // A byte order mark, which is three bytes.
-            boolean marked = in.peekBehind() == 0xBB && in.peekBehind() == 0xBF;
+            boolean hasBom = in.advanceAndPeek() == 0xBB && in.advanceAndPeek() == 0xBF;
             in.read();
-            first = marked ? skipBlanks() : ByteCursor.END;
+            first = hasBom ? skipWhitespace() : ByteCursor.END;
         }
         if (first != '[') {
             return false;
         }
         in.read();
-        if (skipBlanks() == ']') {
+        if (skipWhitespace() == ']') {
             in.read();
             closed = true;
         }
@@ -81,48 +81,48 @@ final class ArraySource implements RecordSource {
     }
 
     private RawLine read(JsonValueBytes element) throws IOException {
-        for (int c = skipBlanks(); c != ByteCursor.END; c = in.peekBehind()) {
+        for (int c = skipWhitespace(); c != ByteCursor.END; c = in.advanceAndPeek()) {
             if (element.isEndedBy(c)) {
                 in.read();
                 closed = c == ']';
-                return finished(element);
+                return toRecord(element);
             }
             element.add(c);
         }
-        return broken(element, "the file ends in the middle of an array");
+        return fatalError(element, "the file ends in the middle of an array");
     }
 
-    private RawLine behindArray(JsonValueBytes element) throws IOException {
-        int c = skipBlanks();
+    private RawLine readTrailingData(JsonValueBytes element) throws IOException {
+        int c = skipWhitespace();
         if (c == ByteCursor.END) {
             ended = true;
             return null;
         }
-        for (int i = 0; i < REST && c != ByteCursor.END; i++) {
+        for (int i = 0; i < MAX_TRAILING_BYTES && c != ByteCursor.END; i++) {
             element.add(c);
-            c = in.peekBehind();
+            c = in.advanceAndPeek();
         }
-        return broken(element, "something follows the end of the array");
+        return fatalError(element, "something follows the end of the array");
     }
 
-    private RawLine finished(JsonValueBytes element) {
+    private RawLine toRecord(JsonValueBytes element) {
         elements++;
         String problem = element.problem();
         byte[] bytes = problem.isEmpty() ? element.bytes() : RawLine.excerpt(element.bytes());
         return new RawLine(elements, elements - 1, bytes, problem, false);
     }
 
-    private RawLine broken(JsonValueBytes element, String problem) {
+    private RawLine fatalError(JsonValueBytes element, String problem) {
         ended = true;
         elements++;
         return new RawLine(
                 elements, elements - 1, RawLine.excerpt(element.bytes()), problem + "; the rest was not read", true);
     }
 
-    private int skipBlanks() throws IOException {
+    private int skipWhitespace() throws IOException {
         int c = in.peek();
         while (isBlank(c)) {
-            c = in.peekBehind();
+            c = in.advanceAndPeek();
         }
         return c;
     }

@@ -35,7 +35,7 @@ final class ByteCursor implements Closeable {
     }
 
     /** Consumes one byte and peeks at the following byte. */
-    int peekBehind() throws IOException {
+    int advanceAndPeek() throws IOException {
         position++;
         return peek();
     }

@@ -31,26 +31,26 @@ final class ColumnPages implements PageReader {
      * The size of the first read of a page header, whose length is not stored. Long statistics need a second, larger
      * read.
      */
-    private static final int HEADER_LOOK = 1 << 12;
+    private static final int INITIAL_HEADER_BYTES = 1 << 12;
 
-    private static final int LONGEST_HEADER = 1 << 24;
+    private static final int MAX_HEADER_BYTES = 1 << 24;
 
     private final FileChannel file;
     private final CompressionCodec codec;
     private final long values;
     private final long end;
-    private final int longest;
+    private final int maxPageBytes;
     private long position;
     private long bytesRead;
 
-    /** @param longest the maximum size of a page, compressed or uncompressed, in bytes */
-    ColumnPages(FileChannel file, ColumnMetaData column, int longest) throws IOException {
+    /** @param maxPageBytes the maximum size of a page, compressed or uncompressed, in bytes */
+    ColumnPages(FileChannel file, ColumnMetaData column, int maxPageBytes) throws IOException {
         this.file = file;
         this.codec = column.getCodec();
         this.values = column.getNum_values();
         this.position = start(column);
         this.end = position + column.getTotal_compressed_size();
-        this.longest = longest;
+        this.maxPageBytes = maxPageBytes;
         if (position < 0 || column.getTotal_compressed_size() < 0 || end > file.size()) {
             throw new DamagedInput("a column lies outside of the file");
         }
@@ -84,8 +84,8 @@ final class ColumnPages implements PageReader {
                 position = before;
                 return null;
             }
-            DictionaryPageHeader dictionary = present(header.getDictionary_page_header());
-            byte[] page = unpacked(header);
+            DictionaryPageHeader dictionary = required(header.getDictionary_page_header());
+            byte[] page = decompressed(header);
             if (dictionary.getNum_values() > page.length) {
                 throw new DamagedInput("a page is damaged (its dictionary has more values than bytes)");
             }
@@ -103,13 +103,13 @@ final class ColumnPages implements PageReader {
                 PageHeader header = header();
                 switch (header.getType()) {
                     case DATA_PAGE -> {
-                        return first(header);
+                        return readPageV1(header);
                     }
                     case DATA_PAGE_V2 -> {
-                        return second(header);
+                        return readPageV2(header);
                     }
                     case DICTIONARY_PAGE -> throw new DamagedInput("a column has two dictionaries");
-                    case INDEX_PAGE -> packed(header);
+                    case INDEX_PAGE -> compressed(header);
                 }
             }
         } catch (IOException e) {
@@ -117,9 +117,9 @@ final class ColumnPages implements PageReader {
         }
     }
 
-    private DataPage first(PageHeader header) throws IOException {
-        DataPageHeader page = present(header.getData_page_header());
-        byte[] bytes = unpacked(header);
+    private DataPage readPageV1(PageHeader header) throws IOException {
+        DataPageHeader page = required(header.getData_page_header());
+        byte[] bytes = decompressed(header);
         return new DataPageV1(
                 BytesInput.from(bytes),
                 page.getNum_values(),
@@ -131,42 +131,42 @@ final class ColumnPages implements PageReader {
     }
 
     /** Reads a version 2 data page. Its repetition and definition levels are never compressed. */
-    private DataPage second(PageHeader header) throws IOException {
-        DataPageHeaderV2 page = present(header.getData_page_header_v2());
-        byte[] packed = packed(header);
+    private DataPage readPageV2(PageHeader header) throws IOException {
+        DataPageHeaderV2 page = required(header.getData_page_header_v2());
+        byte[] compressed = compressed(header);
         int repetitions = page.getRepetition_levels_byte_length();
         int definitions = page.getDefinition_levels_byte_length();
         int levels = repetitions + definitions;
         int length = header.getUncompressed_page_size() - levels;
-        if (repetitions < 0 || definitions < 0 || levels < 0 || levels > packed.length || length < 0) {
+        if (repetitions < 0 || definitions < 0 || levels < 0 || levels > compressed.length || length < 0) {
             throw new DamagedInput("a page is damaged (its levels have " + levels + " bytes)");
         }
-        byte[] data = Arrays.copyOfRange(packed, levels, packed.length);
-        boolean isPacked = !page.isSetIs_compressed() || page.isIs_compressed();
-        byte[] values = isPacked ? PageCodec.unpack(codec, data, length) : data;
+        byte[] data = Arrays.copyOfRange(compressed, levels, compressed.length);
+        boolean isCompressed = !page.isSetIs_compressed() || page.isIs_compressed();
+        byte[] values = isCompressed ? PageCodec.decompress(codec, data, length) : data;
         return DataPageV2.uncompressed(
                 page.getNum_rows(),
                 page.getNum_nulls(),
                 page.getNum_values(),
-                BytesInput.from(packed, 0, repetitions),
-                BytesInput.from(packed, repetitions, definitions),
+                BytesInput.from(compressed, 0, repetitions),
+                BytesInput.from(compressed, repetitions, definitions),
                 encoding(page.getEncoding()),
                 BytesInput.from(values),
                 null);
     }
 
-    private byte[] unpacked(PageHeader header) throws IOException {
-        return PageCodec.unpack(codec, packed(header), header.getUncompressed_page_size());
+    private byte[] decompressed(PageHeader header) throws IOException {
+        return PageCodec.decompress(codec, compressed(header), header.getUncompressed_page_size());
     }
 
-    private byte[] packed(PageHeader header) throws IOException {
+    private byte[] compressed(PageHeader header) throws IOException {
         int length = header.getCompressed_page_size();
-        int unpacked = header.getUncompressed_page_size();
-        if (length < 0 || unpacked < 0 || length > end - position) {
+        int decompressed = header.getUncompressed_page_size();
+        if (length < 0 || decompressed < 0 || length > end - position) {
             throw new DamagedInput("a page is damaged (its length of " + length + " bytes is beyond its column)");
         }
-        if (length > longest || unpacked > longest) {
-            throw new DamagedInput("a page has " + Math.max(length, unpacked) + " bytes, more than " + longest
+        if (length > maxPageBytes || decompressed > maxPageBytes) {
+            throw new DamagedInput("a page has " + Math.max(length, decompressed) + " bytes, more than " + maxPageBytes
                     + "; rewrite the table with smaller pages");
         }
         byte[] bytes = TableFooter.bytes(file, position, length);
@@ -186,8 +186,8 @@ final class ColumnPages implements PageReader {
         if (position >= end) {
             throw new DamagedInput("a column has fewer values than its row group has rows");
         }
-        for (int look = HEADER_LOOK; ; look = LONGEST_HEADER) {
-            byte[] bytes = TableFooter.bytes(file, position, (int) Math.min(look, end - position));
+        for (int readSize = INITIAL_HEADER_BYTES; ; readSize = MAX_HEADER_BYTES) {
+            byte[] bytes = TableFooter.bytes(file, position, (int) Math.min(readSize, end - position));
             ByteArrayInputStream in = new ByteArrayInputStream(bytes);
             try {
                 PageHeader header = TableMetadata.read(in, new PageHeader());
@@ -196,7 +196,7 @@ final class ColumnPages implements PageReader {
                 return header;
             } catch (IOException | RuntimeException e) {
                 // The bytes are in memory, so an exception means corrupt content or that too few bytes were read.
-                if (look == LONGEST_HEADER || bytes.length < look) {
+                if (readSize == MAX_HEADER_BYTES || bytes.length < readSize) {
                     throw new DamagedInput("a page header is damaged (" + e.getMessage() + ")");
                 }
             }
@@ -204,10 +204,10 @@ final class ColumnPages implements PageReader {
     }
 
     private static Encoding encoding(org.apache.parquet.format.Encoding encoding) throws DamagedInput {
-        return Encoding.valueOf(present(encoding).name());
+        return Encoding.valueOf(required(encoding).name());
     }
 
-    private static <T> T present(T value) throws DamagedInput {
+    private static <T> T required(T value) throws DamagedInput {
         if (value == null) {
             throw new DamagedInput("a page header lacks a part that its kind needs");
         }

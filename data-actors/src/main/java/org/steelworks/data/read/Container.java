@@ -41,13 +41,13 @@ public enum Container {
     /** Records of a web crawl. */
     WARC;
 
-    static final byte[] TABLE_MARK = "PAR1".getBytes(StandardCharsets.US_ASCII);
+    static final byte[] PARQUET_MAGIC = "PAR1".getBytes(StandardCharsets.US_ASCII);
 
-    private static final int LOOKED_AT = 4096;
-    private static final Pattern SEPARATED = Pattern.compile("\\.(csv|tsv)(\\.(gz|zst|bz2|xz|zip))?\\z");
+    private static final int PROBE_BYTES = 4096;
+    private static final Pattern CSV_FILE = Pattern.compile("\\.(csv|tsv)(\\.(gz|zst|bz2|xz|zip))?\\z");
     private static final Pattern SPREADSHEET = Pattern.compile("\\.(xls[xmb]?|ods)\\z");
     private static final Pattern ARROW_FILE = Pattern.compile("\\.(arrows?|feather)\\z");
-    private static final byte[] ZIP_MARK = {'P', 'K', 3, 4};
+    private static final byte[] ZIP_MAGIC = {'P', 'K', 3, 4};
     private static final Pattern CRAWL = Pattern.compile("\\.(warc|wet)(\\.(gz|zst|bz2|xz|zip))?\\z");
     private static final Pattern CRAWL_START = Pattern.compile("WARC/\\d\\.\\d+\\r?\\n");
     /** Matches a JSON object that continues on the next line. A one-line object would end with its closing brace. */
@@ -62,39 +62,39 @@ public enum Container {
      */
     public static Container of(String name, Path path, RawFormat format, Encoding encoding, ReadingRules rules)
             throws IOException {
-        String small = name.toLowerCase(Locale.ROOT);
-        if (small.endsWith(".tar.gz") || small.endsWith(".tgz")) {
+        String lowerName = name.toLowerCase(Locale.ROOT);
+        if (lowerName.endsWith(".tar.gz") || lowerName.endsWith(".tgz")) {
             return ARCHIVE;
         }
         if (rules == ReadingRules.COMPAT && format != RawFormat.AUTO && format != RawFormat.JSONL) {
-            return ofSet(format);
+            return ofFormat(format);
         }
         if (format.isPlainText()) {
-            return ofSet(format);
+            return ofFormat(format);
         }
         byte[] start = start(name, path, encoding);
-        if (begins(start, TABLE_MARK)) {
+        if (startsWith(start, PARQUET_MAGIC)) {
             return TABLE;
         }
-        if (ARROW_FILE.matcher(small).find()) {
+        if (ARROW_FILE.matcher(lowerName).find()) {
             return ARROW;
         }
-        if (SPREADSHEET.matcher(small).find() || (small.endsWith(".csv") && begins(start, ZIP_MARK))) {
+        if (SPREADSHEET.matcher(lowerName).find() || (lowerName.endsWith(".csv") && startsWith(start, ZIP_MAGIC))) {
             return WORKBOOK;
         }
-        if (SEPARATED.matcher(small).find()) {
+        if (CSV_FILE.matcher(lowerName).find()) {
             return CSV;
         }
         String text = text(start);
         if (format == RawFormat.AUTO
-                && (CRAWL.matcher(small).find() || CRAWL_START.matcher(text).lookingAt())) {
+                && (CRAWL.matcher(lowerName).find() || CRAWL_START.matcher(text).lookingAt())) {
             return WARC;
         }
         return text.startsWith("[") ? ARRAY : OPEN_VALUE.matcher(text).lookingAt() ? VALUES : LINES;
     }
 
-    private static boolean begins(byte[] start, byte[] mark) {
-        return Arrays.equals(start, 0, Math.min(start.length, mark.length), mark, 0, mark.length);
+    private static boolean startsWith(byte[] start, byte[] magic) {
+        return Arrays.equals(start, 0, Math.min(start.length, magic.length), magic, 0, magic.length);
     }
 
     /** Whether the file is a binary table, which has no text encoding. */
@@ -112,7 +112,7 @@ public enum Container {
         return this == WHOLE || this == HTML || this == OFFICE;
     }
 
-    private static Container ofSet(RawFormat format) {
+    private static Container ofFormat(RawFormat format) {
         return switch (format) {
             case WIKI -> ARRAY;
             case ZHIHU, STARCODER -> TABLE;
@@ -127,7 +127,7 @@ public enum Container {
 
     private static byte[] start(String name, Path path, Encoding encoding) throws IOException {
         try (InputStream in = Transcoded.of(RawFile.beforeDamage(name, path), encoding)) {
-            return in.readNBytes(LOOKED_AT);
+            return in.readNBytes(PROBE_BYTES);
         }
     }
 

@@ -15,7 +15,7 @@ import org.steelworks.text.StrictUtf8;
  */
 record DamagedLines(byte[] text, List<Line> lines) {
     /** If more than one in this many lines is invalid, the document has another encoding or is not text. */
-    private static final int ONE_OF = 10;
+    private static final int MIN_LINES_PER_INVALID_LINE = 10;
 
     /** @param offset the zero-based line index in the document */
     record Line(long offset, byte[] bytes) {}
@@ -25,7 +25,7 @@ record DamagedLines(byte[] text, List<Line> lines) {
         if (isUtf8(document)) {
             return new DamagedLines(document, List.of());
         }
-        ByteArrayOutputStream sound = new ByteArrayOutputStream(document.length);
+        ByteArrayOutputStream valid = new ByteArrayOutputStream(document.length);
         List<Line> damaged = new ArrayList<>();
         long count = 0;
         for (int from = 0; from < document.length; count++) {
@@ -35,15 +35,15 @@ record DamagedLines(byte[] text, List<Line> lines) {
             }
             byte[] line = Arrays.copyOfRange(document, from, Math.min(document.length, to + 1));
             if (isUtf8(line)) {
-                sound.writeBytes(line);
+                valid.writeBytes(line);
             } else {
                 damaged.add(new Line(count, line));
             }
             from = to + 1;
         }
-        return (long) damaged.size() * ONE_OF > count
+        return (long) damaged.size() * MIN_LINES_PER_INVALID_LINE > count
                 ? new DamagedLines(document, List.of())
-                : new DamagedLines(sound.toByteArray(), damaged);
+                : new DamagedLines(valid.toByteArray(), damaged);
     }
 
     private static boolean isUtf8(byte[] bytes) {

@@ -24,31 +24,31 @@ final class DocumentSource implements RecordSource {
 
     private final Queue<Damaged> damaged = new ArrayDeque<>();
     private final ByteCursor in;
-    private final int longest;
-    private final int characters;
-    private final Borders borders = new Borders();
+    private final int maxBytes;
+    private final int maxChars;
+    private final Borders boundaries = new Borders();
     private byte[] text = new byte[1 << 12];
     private int size;
-    private int count;
+    private int charCount;
     private boolean afterReturn;
     private boolean ended;
     private String damage = "";
-    private long begunAt = 1;
+    private long startLine = 1;
     private long lines;
     private long documents;
 
     /**
-     * @param longest the maximum document size in bytes
-     * @param characters the maximum document size in characters
+     * @param maxBytes the maximum document size in bytes
+     * @param maxChars the maximum document size in characters
      */
-    DocumentSource(InputStream in, int longest, int characters) {
+    DocumentSource(InputStream in, int maxBytes, int maxChars) {
         this.in = new ByteCursor(in);
-        this.longest = longest;
-        this.characters = characters;
+        this.maxBytes = maxBytes;
+        this.maxChars = maxChars;
     }
 
     /** Also reports these pages or chapters, which are missing from the text. */
-    DocumentSource losing(List<String> losses) {
+    DocumentSource withLosses(List<String> losses) {
         losses.forEach(loss -> damaged.add(new Damaged(0, new byte[0], loss)));
         return this;
     }
@@ -61,12 +61,12 @@ final class DocumentSource implements RecordSource {
         }
         while (!ended || size > 0) {
             boolean full = !ended && !fill();
-            int end = full ? borders.best(size) : size;
+            int end = full ? boundaries.best(size) : size;
             byte[] all = Arrays.copyOf(text, end);
             DamagedLines parts = DamagedLines.of(all);
             byte[] document = parts.text();
-            RawLine record = new RawLine(begunAt, documents, document, "", false);
-            parts.lines().forEach(line -> damaged.add(new Damaged(begunAt + line.offset(), line.bytes(), LEFT_OUT)));
+            RawLine record = new RawLine(startLine, documents, document, "", false);
+            parts.lines().forEach(line -> damaged.add(new Damaged(startLine + line.offset(), line.bytes(), LEFT_OUT)));
             dropFirst(end, all);
             if (!isBlank(document)) {
                 documents++;
@@ -79,9 +79,9 @@ final class DocumentSource implements RecordSource {
         if (damage.isEmpty()) {
             return null;
         }
-        RawLine told = new RawLine(lines, documents++, new byte[0], damage, true);
+        RawLine errorRecord = new RawLine(lines, documents++, new byte[0], damage, true);
         damage = "";
-        return told;
+        return errorRecord;
     }
 
     @Override
@@ -113,24 +113,24 @@ final class DocumentSource implements RecordSource {
                 continue;
             }
             afterReturn = b == '\r';
-            boolean begins = (b & 0xC0) != 0x80;
-            if (size >= longest || (begins && (count == characters || size >= longest - 4))) {
+            boolean startsChar = (b & 0xC0) != 0x80;
+            if (size >= maxBytes || (startsChar && (charCount == maxChars || size >= maxBytes - 4))) {
                 afterReturn = false;
                 return false;
             }
             in.read();
-            add(b == '\r' ? '\n' : b, begins);
+            add(b == '\r' ? '\n' : b, startsChar);
         }
     }
 
-    private void add(int b, boolean begins) {
+    private void add(int b, boolean startsChar) {
         if (size == text.length) {
-            text = Arrays.copyOf(text, (int) Math.min(longest, 2L * size));
+            text = Arrays.copyOf(text, (int) Math.min(maxBytes, 2L * size));
         }
         text[size++] = (byte) b;
-        count += begins ? 1 : 0;
+        charCount += startsChar ? 1 : 0;
         lines += b == '\n' ? 1 : 0;
-        borders.seen(text, size);
+        boundaries.update(text, size);
     }
 
     /** Treats corrupt input as the end of the text. The error is reported after the text. */
@@ -145,15 +145,15 @@ final class DocumentSource implements RecordSource {
 
     private void dropFirst(int bytes, byte[] dropped) {
         for (byte b : dropped) {
-            begunAt += b == '\n' ? 1 : 0;
+            startLine += b == '\n' ? 1 : 0;
         }
         System.arraycopy(text, bytes, text, 0, size - bytes);
         size -= bytes;
-        count = 0;
-        borders.clear();
+        charCount = 0;
+        boundaries.clear();
         for (int i = 0; i < size; i++) {
-            count += (text[i] & 0xC0) != 0x80 ? 1 : 0;
-            borders.seen(text, i + 1);
+            charCount += (text[i] & 0xC0) != 0x80 ? 1 : 0;
+            boundaries.update(text, i + 1);
         }
     }
 
@@ -178,7 +178,7 @@ final class DocumentSource implements RecordSource {
             sentence = 0;
         }
 
-        void seen(byte[] text, int size) {
+        void update(byte[] text, int size) {
             byte last = text[size - 1];
             if (last == '\n') {
                 blankLine = size > 1 && text[size - 2] == '\n' ? size : blankLine;
@@ -205,9 +205,9 @@ final class DocumentSource implements RecordSource {
         }
 
         int best(int size) {
-            for (int border : new int[] {blankLine, line, sentence}) {
-                if (border > size / 2) {
-                    return border;
+            for (int boundary : new int[] {blankLine, line, sentence}) {
+                if (boundary > size / 2) {
+                    return boundary;
                 }
             }
             return size;

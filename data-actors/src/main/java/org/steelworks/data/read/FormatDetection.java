@@ -19,10 +19,10 @@ import org.steelworks.data.read.record.TextField;
 /** Detects a file's format from the keys of a record or the columns of a table. */
 public final class FormatDetection {
     /** The number of readable records to inspect before detection gives up. */
-    public static final int RECORDS = 50;
+    public static final int MAX_PROBE_RECORDS = 50;
 
     /** The expected keys, for error messages about records that match no format. */
-    public static final String LOOKED_FOR =
+    public static final String EXPECTED_KEYS =
             "\"text\", \"content\", \"messages\", \"conversations\", \"instruction\" and \"output\","
                     + " \"prompt\" and \"completion\" or \"question\" and \"answer\"";
 
@@ -33,12 +33,12 @@ public final class FormatDetection {
         OrdinaryReader ordinary = new OrdinaryReader(field);
         RawParser parser = new RecordParser(
                 record -> {
-                    RawFormat set = field.in(record).isPresent() ? null : setOf(record::has);
-                    if (set == null) {
+                    RawFormat dataSet = field.in(record).isPresent() ? null : dataSetOf(record::has);
+                    if (dataSet == null) {
                         // Throws if the record has no text.
                         ordinary.read(record);
                     }
-                    return new RawRecord.Skipped((set == null ? RawFormat.RECORDS : set).key());
+                    return new RawRecord.Skipped((dataSet == null ? RawFormat.RECORDS : dataSet).key());
                 },
                 ReadingRules.CORRECTED);
         return parser.parse(line) instanceof RawRecord.Skipped found
@@ -66,31 +66,31 @@ public final class FormatDetection {
 
     /** The format of a table with these columns. */
     public static Optional<RawFormat> ofColumns(List<String> columns, TextField field) {
-        RawFormat set = field.columns().stream().anyMatch(columns::contains) ? null : setOf(columns::contains);
+        RawFormat dataSet = field.columns().stream().anyMatch(columns::contains) ? null : dataSetOf(columns::contains);
         boolean ordinary = columns.stream().anyMatch(new WantedColumns(RawFormat.RECORDS.columns(field))::has);
-        return Optional.ofNullable(set != null ? set : ordinary ? RawFormat.RECORDS : null);
+        return Optional.ofNullable(dataSet != null ? dataSet : ordinary ? RawFormat.RECORDS : null);
     }
 
     /** Returns the known data set that these keys uniquely identify, or null. */
-    private static RawFormat setOf(Predicate<String> has) {
-        if (has.test("INSTRUCTION") && has.test("RESPONSE")) {
+    private static RawFormat dataSetOf(Predicate<String> hasKey) {
+        if (hasKey.test("INSTRUCTION") && hasKey.test("RESPONSE")) {
             return RawFormat.ZHIHU;
         }
-        if (has.test("content") && (has.test("max_stars_count") || has.test("max_stars_repo_name"))) {
+        if (hasKey.test("content") && (hasKey.test("max_stars_count") || hasKey.test("max_stars_repo_name"))) {
             return RawFormat.STARCODER;
         }
-        if (has.test("title") && has.test("summary")) {
+        if (hasKey.test("title") && hasKey.test("summary")) {
             return RawFormat.BAIKE;
         }
-        if (has.test("title") && has.test("answer") && !has.test("question")) {
+        if (hasKey.test("title") && hasKey.test("answer") && !hasKey.test("question")) {
             return RawFormat.BAIDU_QA;
         }
-        if (has.test("completion") && has.test("source") && !has.test("prompt")) {
+        if (hasKey.test("completion") && hasKey.test("source") && !hasKey.test("prompt")) {
             return RawFormat.WIKI;
         }
-        if (has.test("kind") && has.test("input") && has.test("target")) {
+        if (hasKey.test("kind") && hasKey.test("input") && hasKey.test("target")) {
             return RawFormat.FIREFLY;
         }
-        return has.test("q_main") ? RawFormat.WANJUAN : null;
+        return hasKey.test("q_main") ? RawFormat.WANJUAN : null;
     }
 }

@@ -16,7 +16,7 @@ import java.util.zip.ZipException;
  */
 final class GzipMembers extends BlockStream {
     /** A member up to this size is verified before it is delivered. Log shippers and crawlers write smaller ones. */
-    private static final int HELD_BYTES = 1 << 20;
+    private static final int MAX_BUFFERED_BYTES = 1 << 20;
 
     private static final int BLOCK = 1 << 16;
     /** The search for an intact member may reread this many bytes, plus the number of bytes read so far. */
@@ -32,14 +32,14 @@ final class GzipMembers extends BlockStream {
     /** The file offset of the first byte of {@link #input}. */
     private long offset;
     /** The file offset of the current member. */
-    private long memberAt;
+    private long memberOffset;
 
     private long reread;
     private byte[] output = new byte[BLOCK];
     private int delivered;
     private int size;
     private boolean inMember;
-    /** Whether the current member has outgrown {@link #HELD_BYTES}. */
+    /** Whether the current member has outgrown {@link #MAX_BUFFERED_BYTES}. */
     private boolean streaming;
 
     private boolean endsLine = true;
@@ -65,7 +65,7 @@ final class GzipMembers extends BlockStream {
                 damage = e;
                 // Corrupt data yields wrong bytes before it is noticed. Only the file's single member is worth that
                 // risk.
-                size = streaming || (memberAt == 0 && !hasAnotherMember()) ? size : 0;
+                size = streaming || (memberOffset == 0 && !hasAnotherMember()) ? size : 0;
             }
         }
         int count = Math.min(length, size - delivered);
@@ -86,7 +86,7 @@ final class GzipMembers extends BlockStream {
                 if (size > 0) {
                     damage = endsLine && !streaming ? null : damage;
                     size = damage == null ? size : 0;
-                    return damage == null ? memberAt : -1;
+                    return damage == null ? memberOffset : -1;
                 }
             } catch (EOFException | ZipException e) {
                 size = 0;
@@ -108,7 +108,7 @@ final class GzipMembers extends BlockStream {
         if (!inMember && !header()) {
             return false;
         }
-        while (!inflater.finished() && size < (streaming ? BLOCK : HELD_BYTES)) {
+        while (!inflater.finished() && size < (streaming ? BLOCK : MAX_BUFFERED_BYTES)) {
             if (size == output.length) {
                 output = Arrays.copyOf(output, 2 * size);
             }
@@ -149,13 +149,13 @@ final class GzipMembers extends BlockStream {
         while (offset + position > 0 && available(1) && input[position] == 0) {
             position++;
         }
-        memberAt = offset + position;
+        memberOffset = offset + position;
         streaming = false;
         if (!available(1)) {
             return false;
         }
         if (number(3) != 0x088B1F) {
-            throw new ZipException(memberAt == 0 ? "it is not in gzip format" : "invalid header");
+            throw new ZipException(memberOffset == 0 ? "it is not in gzip format" : "invalid header");
         }
         long flags = number(1);
         number(6);
@@ -163,8 +163,8 @@ final class GzipMembers extends BlockStream {
             number(1);
         }
         // The name and the comment each end with a zero.
-        for (int texts = Long.bitCount(flags & 24); texts > 0; ) {
-            texts -= number(1) == 0 ? 1 : 0;
+        for (int strings = Long.bitCount(flags & 24); strings > 0; ) {
+            strings -= number(1) == 0 ? 1 : 0;
         }
         number((flags & 2) == 0 ? 0 : 2);
         inflater.reset();
@@ -186,12 +186,12 @@ final class GzipMembers extends BlockStream {
 
     /** Moves to the next bytes that look like a header. The damaged member may have consumed some of them. */
     private boolean seekMember() throws IOException {
-        int back = (int) Math.max(0, Math.min(position, memberAt + 1 - offset));
+        int back = (int) Math.max(0, Math.min(position, memberOffset + 1 - offset));
         reread += position - back;
         position = reread <= REREAD_BYTES + offset + position ? back : position;
         inMember = false;
         for (; available(4); position++) {
-            memberAt = offset + position;
+            memberOffset = offset + position;
             if (isHeader(position)) {
                 return true;
             }
@@ -219,8 +219,8 @@ final class GzipMembers extends BlockStream {
     private boolean available(int bytes) throws IOException {
         while (limit - position < bytes) {
             if (limit == input.length) {
-                long member = memberAt - offset;
-                int drop = member >= 0 && position - member <= HELD_BYTES ? (int) member : position;
+                long member = memberOffset - offset;
+                int drop = member >= 0 && position - member <= MAX_BUFFERED_BYTES ? (int) member : position;
                 byte[] next = limit - drop > input.length / 2 ? new byte[2 * input.length] : input;
                 System.arraycopy(input, drop, next, 0, limit - drop);
                 input = next;

@@ -4,16 +4,16 @@ import java.util.Arrays;
 
 /** Buffers one JSON value up to a size limit, and tracks its nesting depth and string state. */
 final class JsonValueBytes {
-    private final int longest;
-    private byte[] kept = new byte[1024];
+    private final int maxBytes;
+    private byte[] buffer = new byte[1024];
     private long length;
     private int depth;
     private int last;
     private boolean inString;
     private boolean escaped;
 
-    JsonValueBytes(int longest) {
-        this.longest = longest;
+    JsonValueBytes(int maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
     /** Whether the byte terminates this value as an array element. */
@@ -22,11 +22,11 @@ final class JsonValueBytes {
     }
 
     void add(int c) {
-        if (length < longest) {
-            if (length == kept.length) {
-                kept = Arrays.copyOf(kept, (int) Math.min(longest, 2L * kept.length));
+        if (length < maxBytes) {
+            if (length == buffer.length) {
+                buffer = Arrays.copyOf(buffer, (int) Math.min(maxBytes, 2L * buffer.length));
             }
-            kept[(int) length] = (byte) c;
+            buffer[(int) length] = (byte) c;
         }
         length++;
         last = c;
@@ -52,12 +52,12 @@ final class JsonValueBytes {
     }
 
     byte[] bytes() {
-        return Arrays.copyOf(kept, (int) Math.min(length, longest));
+        return Arrays.copyOf(buffer, (int) Math.min(length, maxBytes));
     }
 
     String problem() {
-        if (length > longest) {
-            return "the element has " + length + " bytes, more than " + longest;
+        if (length > maxBytes) {
+            return "the element has " + length + " bytes, more than " + maxBytes;
         }
         return length == 0 ? "the element is empty: two commas, or one before the end of the array" : "";
     }

@@ -17,13 +17,13 @@ import org.steelworks.data.read.record.RecordSource;
 public final class LineSource implements RecordSource {
     private final InputStream in;
     private final long stopAt;
-    private final int longest;
+    private final int maxBytes;
     private final boolean reportBlank;
     private final byte[] buffer = new byte[1 << 16];
     private int position;
     private int limit;
     private long offset;
-    private boolean atBorder = true;
+    private boolean atBoundary = true;
     private boolean skipLineFeed;
     private boolean ended;
     private long lines;
@@ -33,20 +33,20 @@ public final class LineSource implements RecordSource {
     /**
      * @param offset the file offset of the stream's first byte, which must be a record boundary
      * @param stopAt the offset from which records belong to the next byte range
-     * @param longest the maximum line length, in bytes
+     * @param maxBytes the maximum line length, in bytes
      * @param reportBlank whether to report blank lines as errors instead of skipping them
      */
-    public LineSource(InputStream in, long offset, long stopAt, int longest, boolean reportBlank) {
+    public LineSource(InputStream in, long offset, long stopAt, int maxBytes, boolean reportBlank) {
         this.in = in;
         this.offset = offset;
         this.stopAt = stopAt;
-        this.longest = longest;
+        this.maxBytes = maxBytes;
         this.reportBlank = reportBlank;
     }
 
     @Override
     public RawLine next() throws IOException {
-        while (!ended && !(atBorder && offset >= stopAt)) {
+        while (!ended && !(atBoundary && offset >= stopAt)) {
             RawLine line;
             try {
                 line = readLine();
@@ -76,45 +76,45 @@ public final class LineSource implements RecordSource {
         ByteArrayOutputStream line = new ByteArrayOutputStream(1024);
         long length = 0;
         boolean terminated = false;
-        boolean any = false;
+        boolean readAny = false;
         while (!terminated && (position < limit || fill())) {
             if (skipLineFeed) {
                 skipLineFeed = false;
                 if (buffer[position] == '\n') {
                     advance(1);
-                    atBorder = true;
+                    atBoundary = true;
                     if (offset >= stopAt) {
                         return null;
                     }
                     continue;
                 }
             }
-            any = true;
+            readAny = true;
             int end = lineEnd();
-            int room = (int) Math.min(end - position, Math.max(0, longest - length));
-            line.write(buffer, position, room);
+            int copyLength = (int) Math.min(end - position, Math.max(0, maxBytes - length));
+            line.write(buffer, position, copyLength);
             length += end - position;
             advance(end - position);
-            atBorder = false;
+            atBoundary = false;
             if (position < limit) {
                 terminated = true;
                 skipLineFeed = buffer[position] == '\r';
-                atBorder = !skipLineFeed;
+                atBoundary = !skipLineFeed;
                 advance(1);
             }
         }
         ended = !terminated;
-        return any ? finished(line.toByteArray(), length) : null;
+        return readAny ? toRecord(line.toByteArray(), length) : null;
     }
 
-    private RawLine finished(byte[] bytes, long length) {
+    private RawLine toRecord(byte[] bytes, long length) {
         lines++;
-        if (length > longest) {
+        if (length > maxBytes) {
             return new RawLine(
                     lines,
                     records++,
                     RawLine.excerpt(bytes),
-                    "the line has " + length + " bytes, more than " + longest,
+                    "the line has " + length + " bytes, more than " + maxBytes,
                     false);
         }
         if (isBlank(bytes)) {

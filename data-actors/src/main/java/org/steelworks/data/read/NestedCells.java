@@ -67,84 +67,84 @@ final class NestedCells implements TableCells {
     private final List<SchemaElement> tree;
     private final Chunks chunks;
     private final String writer;
-    private final int longestPage;
+    private final int maxPageBytes;
     private final List<TableColumn> all = new ArrayList<>();
-    private final Part whole;
+    private final Part root;
     private int next;
 
     /** Reads the first pages. Corrupt data causes a {@link DamagedInput} or any runtime exception. */
-    NestedCells(FileChannel file, TableFooter.Column column, Chunks chunks, String writer, int longestPage)
+    NestedCells(FileChannel file, TableFooter.Column column, Chunks chunks, String writer, int maxPageBytes)
             throws IOException {
         this.file = file;
         this.tree = column.tree();
         this.chunks = chunks;
         this.writer = writer;
-        this.longestPage = longestPage;
-        this.whole = part(List.of(), 0, 0, false);
+        this.maxPageBytes = maxPageBytes;
+        this.root = part(List.of(), 0, 0, false);
     }
 
-    private Part part(List<String> above, int defined, int repeated, boolean inOmitting) throws IOException {
+    private Part part(List<String> parentPath, int defined, int repeated, boolean parentOmitsNulls) throws IOException {
         SchemaElement element = tree.get(next++);
-        List<String> path = new ArrayList<>(above);
+        List<String> path = new ArrayList<>(parentPath);
         path.add(element.getName());
         boolean repeats = element.getRepetition_type() == FieldRepetitionType.REPEATED;
-        int itsDefined = defined + (element.getRepetition_type() == FieldRepetitionType.REQUIRED ? 0 : 1);
-        int itsRepeated = repeated + (repeats ? 1 : 0);
+        int definitionLevel = defined + (element.getRepetition_type() == FieldRepetitionType.REQUIRED ? 0 : 1);
+        int repetitionLevel = repeated + (repeats ? 1 : 0);
         if (!element.isSetNum_children() || element.getNum_children() == 0) {
             TableColumn values =
-                    new TableColumn(file, path, element, itsRepeated, itsDefined, chunks.of(path), writer, longestPage);
+                    new TableColumn(file, path, element, repetitionLevel, definitionLevel, chunks.of(path), writer, maxPageBytes);
             all.add(values);
-            return new Part(element, itsDefined, itsRepeated, List.of(), values, false);
+            return new Part(element, definitionLevel, repetitionLevel, List.of(), values, false);
         }
-        boolean omitsNulls = inOmitting || NullMembers.areOmittedIn(element.getName());
+        boolean omitsNulls = parentOmitsNulls || NullMembers.areOmittedIn(element.getName());
         List<Part> parts = new ArrayList<>();
         for (int i = 0; i < element.getNum_children(); i++) {
-            parts.add(part(path, itsDefined, itsRepeated, omitsNulls));
+            parts.add(part(path, definitionLevel, repetitionLevel, omitsNulls));
         }
-        return new Part(element, itsDefined, itsRepeated, parts, null, omitsNulls);
+        return new Part(element, definitionLevel, repetitionLevel, parts, null, omitsNulls);
     }
 
     @Override
     public void writeTo(RowBytes row) {
-        row.key(whole.element().getName());
-        write(whole, row);
+        row.key(root.element().getName());
+        write(root, row);
     }
 
     private void write(Part part, RowBytes row) {
         if (!part.isRepeated()) {
-            one(part, row);
+            writeSingle(part, row);
             return;
         }
         row.mark('[');
-        if (part.first().depth() < part.defined()) {
+        if (part.first().definitionLevel() < part.defined()) {
             skip(part);
         } else {
-            one(part, row);
-            while (part.first().repetition() == part.repeated()) {
+            writeSingle(part, row);
+            while (part.first().repetitionLevel() == part.repeated()) {
                 row.mark(',');
-                one(part, row);
+                writeSingle(part, row);
             }
         }
         row.mark(']');
     }
 
-    private void one(Part part, RowBytes row) {
-        if (part.first().depth() < part.defined()) {
+    private void writeSingle(Part part, RowBytes row) {
+        if (part.first().definitionLevel() < part.defined()) {
             skip(part);
             row.literal("null");
         } else if (part.values() != null) {
             part.values().writeValue(row);
         } else if (part.isList()) {
-            elements(part.parts().get(0), row);
+            writeList(part.parts().get(0), row);
         } else if (part.isMap()) {
             entries(part.parts().get(0), row);
         } else {
-            structure(part, row);
+            writeStruct(part, row);
         }
     }
 
     /** Writes a list. The repeated node normally wraps the element, but older writers make it the element itself. */
-    private void elements(Part repeating, RowBytes row) {
+    private void writeList(Part repeating, RowBytes row) {
         boolean wrapped =
                 repeating.parts().size() == 1 && !repeating.element().getName().equals("array");
         if (!wrapped) {
@@ -152,11 +152,11 @@ final class NestedCells implements TableCells {
             return;
         }
         row.mark('[');
-        if (repeating.first().depth() < repeating.defined()) {
+        if (repeating.first().definitionLevel() < repeating.defined()) {
             skip(repeating);
         } else {
             write(repeating.parts().get(0), row);
-            while (repeating.first().repetition() == repeating.repeated()) {
+            while (repeating.first().repetitionLevel() == repeating.repeated()) {
                 row.mark(',');
                 write(repeating.parts().get(0), row);
             }
@@ -164,11 +164,11 @@ final class NestedCells implements TableCells {
         row.mark(']');
     }
 
-    private void structure(Part part, RowBytes row) {
+    private void writeStruct(Part part, RowBytes row) {
         boolean first = true;
         row.mark('{');
         for (Part member : part.parts()) {
-            if (part.omitsNulls() && !member.isRepeated() && member.first().depth() < member.defined()) {
+            if (part.omitsNulls() && !member.isRepeated() && member.first().definitionLevel() < member.defined()) {
                 skip(member);
                 continue;
             }
@@ -184,19 +184,19 @@ final class NestedCells implements TableCells {
 
     private void entries(Part repeating, RowBytes row) {
         row.mark('{');
-        if (repeating.first().depth() < repeating.defined()) {
+        if (repeating.first().definitionLevel() < repeating.defined()) {
             skip(repeating);
         } else {
-            entry(repeating, row);
-            while (repeating.first().repetition() == repeating.repeated()) {
+            writeEntry(repeating, row);
+            while (repeating.first().repetitionLevel() == repeating.repeated()) {
                 row.mark(',');
-                entry(repeating, row);
+                writeEntry(repeating, row);
             }
         }
         row.mark('}');
     }
 
-    private void entry(Part repeating, RowBytes row) {
+    private void writeEntry(Part repeating, RowBytes row) {
         write(repeating.parts().get(0), row);
         row.mark(':');
         write(repeating.parts().get(1), row);

@@ -53,15 +53,15 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
             Path path, String name, Container container, List<String> columns, TableLayout layout, Reading reading)
             throws IOException {
         if (reading.rules() == ReadingRules.COMPAT) {
-            Optional<String> fault =
+            Optional<String> error =
                     switch (container) {
-                        case ARRAY -> arrayFault(path, name);
-                        case TABLE -> tableFault(path, columns, reading);
+                        case ARRAY -> findArrayError(path, name);
+                        case TABLE -> findTableError(path, columns, reading);
                         case LINES, PARAGRAPHS, ARCHIVE, VALUES, CSV, WHOLE, HTML, OFFICE, WORKBOOK, ARROW, WARC ->
                             Optional.empty();
                     };
-            if (fault.isPresent()) {
-                return unreadable(fault.get(), reading);
+            if (error.isPresent()) {
+                return unreadable(error.get(), reading);
             }
         }
         if (container == Container.OFFICE) {
@@ -75,15 +75,15 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
     private static OpenRecords office(Path path, Reading reading) throws IOException {
         try {
             OfficeText document = OfficeReader.shared().read(path);
-            return new OpenRecords(words(document.text(), reading).losing(document.losses()), () -> 0);
+            return new OpenRecords(documentSource(document.text(), reading).withLosses(document.losses()), () -> 0);
         } catch (OfficeReader.NoText e) {
             return unreadable(e.getMessage(), reading);
         }
     }
 
-    private static DocumentSource words(String text, Reading reading) {
+    private static DocumentSource documentSource(String text, Reading reading) {
         InputStream in = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
-        return new DocumentSource(in, reading.longest(), reading.characters());
+        return new DocumentSource(in, reading.maxRecordBytes(), reading.maxChars());
     }
 
     private static OpenRecords table(
@@ -91,7 +91,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
             throws IOException {
         try {
             if (container == Container.WORKBOOK) {
-                return new OpenRecords(WorkbookSource.open(path, layout, reading.longest()), () -> 0);
+                return new OpenRecords(WorkbookSource.open(path, layout, reading.maxRecordBytes()), () -> 0);
             }
             if (container == Container.ARROW) {
                 return arrow(path, new WantedColumns(columns), reading);
@@ -104,7 +104,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
     }
 
     private static OpenRecords arrow(Path path, WantedColumns wanted, Reading reading) throws IOException {
-        ArrowSource table = ArrowSource.open(path, wanted::has, reading.longest());
+        ArrowSource table = ArrowSource.open(path, wanted::has, reading.maxRecordBytes());
         try {
             wanted.check(table.names());
             return new OpenRecords(table, table::bytesRead);
@@ -121,77 +121,77 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
 
     private static OpenRecords stream(Path path, String name, Container container, TableLayout layout, Reading reading)
             throws IOException {
-        boolean divisible = container.isDivisible(name);
+        boolean splittable = container.isDivisible(name);
         boolean fromStart = reading.start() == 0;
-        RawFile.Counted packed = RawFile.open(path, fromStart ? 0 : reading.start() - 1);
+        RawFile.Counted raw = RawFile.open(path, fromStart ? 0 : reading.start() - 1);
         try {
-            InputStream content = content(name, packed, container, reading);
-            long skipped = fromStart ? 0 : RawFile.skipToBorder(content, reading.bytes() + 1) - 1;
+            InputStream content = content(name, raw, container, reading);
+            long skipped = fromStart ? 0 : RawFile.skipToBoundary(content, reading.bytes() + 1) - 1;
             // Offsets in a compressed file do not correspond to offsets in its content.
-            long stopAt = divisible ? reading.end() : Long.MAX_VALUE;
+            long stopAt = splittable ? reading.end() : Long.MAX_VALUE;
             long offset = reading.start() + skipped;
-            int longest = reading.longest();
+            int maxBytes = reading.maxRecordBytes();
             boolean reportBlank = reading.rules() == ReadingRules.COMPAT;
             RecordSource records =
                     switch (container) {
-                        case LINES -> new LineSource(content, offset, stopAt, longest, reportBlank);
+                        case LINES -> new LineSource(content, offset, stopAt, maxBytes, reportBlank);
                         case PARAGRAPHS ->
-                            new ParagraphSource(new LineSource(content, offset, stopAt, longest, false), longest);
-                        case ARRAY -> new ArraySource(content, longest);
-                        case VALUES -> new ValueSource(content, longest);
-                        case CSV -> SheetSource.csv(content, layout, longest);
-                        case WHOLE -> new DocumentSource(content, longest, reading.characters());
+                            new ParagraphSource(new LineSource(content, offset, stopAt, maxBytes, false), maxBytes);
+                        case ARRAY -> new ArraySource(content, maxBytes);
+                        case VALUES -> new ValueSource(content, maxBytes);
+                        case CSV -> SheetSource.csv(content, layout, maxBytes);
+                        case WHOLE -> new DocumentSource(content, maxBytes, reading.maxChars());
                         case HTML -> page(content, reading);
-                        case WARC -> new WarcSource(content, longest);
+                        case WARC -> new WarcSource(content, maxBytes);
                         case ARCHIVE ->
-                            new LineSource(new ArchiveStream(content), offset, stopAt, longest, reportBlank);
+                            new LineSource(new ArchiveStream(content), offset, stopAt, maxBytes, reportBlank);
                         case TABLE, OFFICE, WORKBOOK, ARROW ->
                             throw new IllegalArgumentException(container + " is not read as a stream");
                     };
-            return new OpenRecords(records, packed::count);
+            return new OpenRecords(records, raw::count);
         } catch (IOException e) {
-            packed.close();
+            raw.close();
             throw e;
         }
     }
 
     /** Pages and crawls are decoded later, and everything else becomes UTF-8 here. */
-    private static InputStream content(String name, RawFile.Counted packed, Container container, Reading reading) {
+    private static InputStream content(String name, RawFile.Counted raw, Container container, Reading reading) {
         boolean lines = container == Container.LINES
                 && reading.encoding() == Encoding.UTF_8
                 && reading.rules() == ReadingRules.CORRECTED;
         if (lines || container == Container.WARC) {
-            return RawFile.resuming(name, packed);
+            return RawFile.resuming(name, raw);
         }
-        InputStream unpacked = RawFile.unpacked(name, packed);
-        return container == Container.HTML ? unpacked : Transcoded.of(unpacked, reading.encoding());
+        InputStream decompressed = RawFile.decompressed(name, raw);
+        return container == Container.HTML ? decompressed : Transcoded.of(decompressed, reading.encoding());
     }
 
     private static RecordSource page(InputStream content, Reading reading) throws IOException {
         try (content) {
-            byte[] html = content.readNBytes(reading.longest() + 1);
-            if (html.length > reading.longest()) {
-                return new UnreadableSource("the page has more than " + reading.longest() + " bytes; split it", true);
+            byte[] html = content.readNBytes(reading.maxRecordBytes() + 1);
+            if (html.length > reading.maxRecordBytes()) {
+                return new UnreadableSource("the page has more than " + reading.maxRecordBytes() + " bytes; split it", true);
             }
             String text = PageText.of(html, reading.encoding());
             return text.isEmpty()
                     ? new UnreadableSource(
                             "the page shows no text; if a script loads it, save the page from a browser", true)
-                    : words(text, reading);
+                    : documentSource(text, reading);
         } catch (DamagedInput e) {
             return new UnreadableSource(e.getMessage(), true);
         }
     }
 
-    private static Optional<String> arrayFault(Path path, String name) throws IOException {
-        try (InputStream content = RawFile.unpacked(name, RawFile.open(path, 0));
+    private static Optional<String> findArrayError(Path path, String name) throws IOException {
+        try (InputStream content = RawFile.decompressed(name, RawFile.open(path, 0));
                 JsonParser parser = RecordParser.json().createParser(content)) {
             if (parser.nextToken() == null) {
                 return Optional.of("the file holds no JSON");
             }
             parser.skipChildren();
-            JsonToken behind = parser.nextToken();
-            return behind == null ? Optional.empty() : Optional.of("the file has more data after its JSON value");
+            JsonToken trailingToken = parser.nextToken();
+            return trailingToken == null ? Optional.empty() : Optional.of("the file has more data after its JSON value");
         } catch (DamagedInput e) {
             return Optional.of(e.getMessage());
         } catch (CharConversionException e) {
@@ -201,7 +201,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         }
     }
 
-    private static Optional<String> tableFault(Path path, List<String> columns, Reading reading) throws IOException {
+    private static Optional<String> findTableError(Path path, List<String> columns, Reading reading) throws IOException {
         try (TableSource table = TableSource.open(path, columns, reading)) {
             for (RawLine row = table.next(); row != null; row = table.next()) {
                 if (table.isDamaged()) {

@@ -15,9 +15,9 @@ final class PageCodec {
     private PageCodec() {}
 
     /** @throws DamagedInput if the bytes do not decompress to {@code length}, or the codec is unsupported */
-    static byte[] unpack(CompressionCodec codec, byte[] packed, int length) throws DamagedInput {
+    static byte[] decompress(CompressionCodec codec, byte[] compressed, int length) throws DamagedInput {
         if (codec == CompressionCodec.UNCOMPRESSED) {
-            return sized(packed, length, packed.length);
+            return checkSize(compressed, length, compressed.length);
         }
         byte[] page = new byte[length];
         if (length == 0) {
@@ -25,9 +25,9 @@ final class PageCodec {
         }
         try {
             return switch (codec) {
-                case SNAPPY -> snappy(packed, page);
-                case ZSTD -> sized(page, length, Zstd.decompressByteArray(page, 0, length, packed, 0, packed.length));
-                case GZIP -> gzip(packed, page);
+                case SNAPPY -> snappy(compressed, page);
+                case ZSTD -> checkSize(page, length, Zstd.decompressByteArray(page, 0, length, compressed, 0, compressed.length));
+                case GZIP -> gzip(compressed, page);
                 default ->
                     throw new DamagedInput("pages compressed with " + codec
                             + " cannot be read; rewrite the table with snappy, zstd, gzip or no compression");
@@ -39,21 +39,21 @@ final class PageCodec {
         }
     }
 
-    private static byte[] snappy(byte[] packed, byte[] page) throws IOException {
-        int length = Snappy.uncompressedLength(packed);
+    private static byte[] snappy(byte[] compressed, byte[] page) throws IOException {
+        int length = Snappy.uncompressedLength(compressed);
         if (length != page.length) {
-            return sized(page, page.length, length);
+            return checkSize(page, page.length, length);
         }
-        return sized(page, page.length, Snappy.uncompress(packed, 0, packed.length, page, 0));
+        return checkSize(page, page.length, Snappy.uncompress(compressed, 0, compressed.length, page, 0));
     }
 
-    private static byte[] gzip(byte[] packed, byte[] page) throws IOException {
-        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(packed))) {
-            return sized(page, page.length, in.readNBytes(page, 0, page.length));
+    private static byte[] gzip(byte[] compressed, byte[] page) throws IOException {
+        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
+            return checkSize(page, page.length, in.readNBytes(page, 0, page.length));
         }
     }
 
-    private static byte[] sized(byte[] page, long expected, long found) throws DamagedInput {
+    private static byte[] checkSize(byte[] page, long expected, long found) throws DamagedInput {
         if (found != expected) {
             throw new DamagedInput("a page is damaged (" + found + " bytes where " + expected + " were expected)");
         }

@@ -8,36 +8,36 @@ import org.steelworks.data.read.record.RecordSource;
 /** Plain text whose documents are separated by blank lines; line ends within a document become line feeds. */
 final class ParagraphSource implements RecordSource {
     private final LineSource lines;
-    private final int longest;
-    private RawLine ahead;
+    private final int maxBytes;
+    private RawLine nextLine;
     private boolean begun;
     private long documents;
 
     /**
      * @param lines a source that skips blank lines, so that a gap in line numbers separates documents
-     * @param longest the maximum document size, in bytes
+     * @param maxBytes the maximum document size, in bytes
      */
-    ParagraphSource(LineSource lines, int longest) {
+    ParagraphSource(LineSource lines, int maxBytes) {
         this.lines = lines;
-        this.longest = longest;
+        this.maxBytes = maxBytes;
     }
 
     @Override
     public RawLine next() throws IOException {
         if (!begun) {
             begun = true;
-            ahead = lines.next();
+            nextLine = lines.next();
         }
-        if (ahead == null) {
+        if (nextLine == null) {
             return null;
         }
-        Paragraph paragraph = new Paragraph(ahead.number());
+        Paragraph paragraph = new Paragraph(nextLine.number());
         RawLine line;
         do {
-            line = ahead;
+            line = nextLine;
             paragraph.add(line);
-            ahead = lines.next();
-        } while (ahead != null && ahead.number() == line.number() + 1);
+            nextLine = lines.next();
+        } while (nextLine != null && nextLine.number() == line.number() + 1);
         return paragraph.record(documents++, line.last());
     }
 
@@ -70,7 +70,7 @@ final class ParagraphSource implements RecordSource {
         void add(RawLine line) {
             length += line.bytes().length + 1L;
             problem = problem.isEmpty() ? line.problem() : problem;
-            if (length <= longest) {
+            if (length <= maxBytes) {
                 text.writeBytes(line.bytes());
                 text.write('\n');
             } else if (text.size() == 0) {
@@ -79,8 +79,8 @@ final class ParagraphSource implements RecordSource {
         }
 
         RawLine record(long index, boolean last) {
-            if (problem.isEmpty() && length > longest) {
-                problem = "the document has " + length + " bytes, more than " + longest
+            if (problem.isEmpty() && length > maxBytes) {
+                problem = "the document has " + length + " bytes, more than " + maxBytes
                         + "; put blank lines between documents, or name the format txt-lines";
             }
             byte[] bytes = problem.isEmpty() ? text.toByteArray() : RawLine.excerpt(text.toByteArray());

@@ -20,7 +20,7 @@ import org.tukaani.xz.XZInputStream;
 /** Opens plain or compressed raw files, and seeks to record boundaries. */
 public final class RawFile {
     private static final int BUFFER_BYTES = 1 << 16;
-    private static final Pattern PACKED = Pattern.compile("(?i)\\.(gz|tgz|zst|bz2|xz|zip)$");
+    private static final Pattern COMPRESSED_EXTENSION = Pattern.compile("(?i)\\.(gz|tgz|zst|bz2|xz|zip)$");
     /** A 2 GiB window, the maximum in zstd. The memory limit for xz is the same. */
     private static final int WINDOW_LOG = 31;
 
@@ -30,7 +30,7 @@ public final class RawFile {
 
     /** Whether the file is compressed, and so must be read from its beginning. */
     public static boolean isCompressed(String name) {
-        return PACKED.matcher(name).find();
+        return COMPRESSED_EXTENSION.matcher(name).find();
     }
 
     /** Counts the bytes read from disk, for progress. */
@@ -48,8 +48,8 @@ public final class RawFile {
 
         @Override
         public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
+            byte[] single = new byte[1];
+            return read(single, 0, 1) < 0 ? -1 : single[0] & 0xFF;
         }
 
         @Override
@@ -83,16 +83,16 @@ public final class RawFile {
      *
      * @param name the file name, whose extension selects the compression
      */
-    public static InputStream unpacked(String name, Counted packed) {
-        return isCompressed(name) ? new Unpacked(name, packed, false) : packed;
+    public static InputStream decompressed(String name, Counted compressed) {
+        return isCompressed(name) ? new Unpacked(name, compressed, false) : compressed;
     }
 
     /**
      * Returns a decompressed stream that can resume after a corrupt gzip member, for line readers. See
      * {@link DamagedInput#resumes}.
      */
-    static InputStream resuming(String name, Counted packed) {
-        return isCompressed(name) ? new Unpacked(name, packed, true) : packed;
+    static InputStream resuming(String name, Counted compressed) {
+        return isCompressed(name) ? new Unpacked(name, compressed, true) : compressed;
     }
 
     /**
@@ -100,7 +100,7 @@ public final class RawFile {
      * the records are read.
      */
     public static InputStream beforeDamage(String name, Path path) throws IOException {
-        InputStream in = unpacked(name, open(path, 0));
+        InputStream in = decompressed(name, open(path, 0));
         return new BlockStream() {
             @Override
             public int read(byte[] into, int from, int length) throws IOException {
@@ -121,30 +121,30 @@ public final class RawFile {
     /**
      * Skips the rest of the current record.
      *
-     * @param most the maximum number of bytes to search for its end
-     * @return the number of bytes skipped. Unless it is {@code most}, the stream is at a record boundary
+     * @param maxBytes the maximum number of bytes to search for its end
+     * @return the number of bytes skipped. Unless it is {@code maxBytes}, the stream is at a record boundary
      */
-    public static long skipToBorder(InputStream in, long most) throws IOException {
+    public static long skipToBoundary(InputStream in, long maxBytes) throws IOException {
         long skipped = 0;
-        while (skipped < most) {
+        while (skipped < maxBytes) {
             int b = in.read();
             if (b < 0) {
-                return most;
+                return maxBytes;
             }
             skipped++;
             if (b == '\n') {
                 return skipped;
             }
         }
-        return most;
+        return maxBytes;
     }
 
     /** The library's stream discards the bytes of a read that reaches damage. This one delivers them first. */
     private static final class Bzip2Streams extends BZip2CompressorInputStream {
         private IOException damage;
 
-        Bzip2Streams(InputStream packed) throws IOException {
-            super(packed, true);
+        Bzip2Streams(InputStream compressed) throws IOException {
+            super(compressed, true);
         }
 
         @Override
@@ -170,17 +170,17 @@ public final class RawFile {
 
     private static final class Unpacked extends BlockStream {
         private final String name;
-        private final Counted packed;
+        private final Counted compressed;
         private final boolean resumes;
         private InputStream in;
         private long count;
         /** Rethrown by every later read, so that a lookahead cannot hide the error from the real reader. */
         private DamagedInput damage;
 
-        Unpacked(String name, Counted packed, boolean resumes) {
+        Unpacked(String name, Counted compressed, boolean resumes) {
             this.resumes = resumes;
             this.name = name;
-            this.packed = packed;
+            this.compressed = compressed;
         }
 
         @Override
@@ -190,11 +190,11 @@ public final class RawFile {
             }
             try {
                 if (in == null) {
-                    in = opened();
+                    in = openDecompressor();
                 }
                 int read = in.read(into, from, length);
                 count += Math.max(read, 0);
-                if (count > ExpansionLimit.of(packed.count())) {
+                if (count > ExpansionLimit.of(compressed.count())) {
                     throw new DamagedInput("the file unpacks to more than " + ExpansionLimit.RATIO
                             + " times its size; the rest was not read");
                 }
@@ -203,7 +203,7 @@ public final class RawFile {
                 damage = e;
                 throw e;
             } catch (IOException e) {
-                if (packed.failed) {
+                if (compressed.failed) {
                     throw e;
                 }
                 String problem = "the compressed data is damaged ("
@@ -219,24 +219,24 @@ public final class RawFile {
         }
 
         /** Opens a decompressor that concatenates all members of the file. */
-        private InputStream opened() throws IOException {
-            String small = name.toLowerCase(Locale.ROOT);
-            if (small.endsWith(".zst")) {
-                return new ZstdInputStream(packed).setLongMax(WINDOW_LOG);
+        private InputStream openDecompressor() throws IOException {
+            String lowerName = name.toLowerCase(Locale.ROOT);
+            if (lowerName.endsWith(".zst")) {
+                return new ZstdInputStream(compressed).setLongMax(WINDOW_LOG);
             }
-            if (small.endsWith(".bz2")) {
-                return new Bzip2Streams(new BufferedInputStream(packed, BUFFER_BYTES));
+            if (lowerName.endsWith(".bz2")) {
+                return new Bzip2Streams(new BufferedInputStream(compressed, BUFFER_BYTES));
             }
-            if (small.endsWith(".zip")) {
-                return new ZippedFile(packed);
+            if (lowerName.endsWith(".zip")) {
+                return new ZippedFile(compressed);
             }
-            return small.endsWith(".xz") ? new XZInputStream(packed, XZ_KIB) : new GzipMembers(packed);
+            return lowerName.endsWith(".xz") ? new XZInputStream(compressed, XZ_KIB) : new GzipMembers(compressed);
         }
 
         @Override
         public void close() throws IOException {
             if (in == null) {
-                packed.close();
+                compressed.close();
             } else {
                 in.close();
             }

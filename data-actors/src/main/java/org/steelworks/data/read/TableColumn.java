@@ -24,12 +24,12 @@ final class TableColumn implements TableCells {
     private final String name;
     private final PrimitiveTypeName kind;
     private final boolean isJson;
-    private final int present;
+    private final int maxDefinitionLevel;
     private final ColumnPages pages;
     private final ColumnReader values;
 
     /** Opens a flat column, which has one primitive value per row. */
-    TableColumn(FileChannel file, TableFooter.Column column, ColumnMetaData chunk, String writer, int longestPage)
+    TableColumn(FileChannel file, TableFooter.Column column, ColumnMetaData chunk, String writer, int maxPageBytes)
             throws IOException {
         this(
                 file,
@@ -39,36 +39,36 @@ final class TableColumn implements TableCells {
                 column.element().getRepetition_type() == FieldRepetitionType.OPTIONAL ? 1 : 0,
                 chunk,
                 writer,
-                longestPage);
+                maxPageBytes);
     }
 
     /**
      * Reads the first page. Corrupt data causes a {@link org.steelworks.data.read.record.DamagedInput} or any runtime
      * exception.
      *
-     * @param repeated the maximum repetition level
-     * @param present the definition level of a non-null value
+     * @param maxRepetitionLevel the maximum repetition level
+     * @param maxDefinitionLevel the definition level of a non-null value
      */
     TableColumn(
             FileChannel file,
             List<String> path,
             SchemaElement element,
-            int repeated,
-            int present,
+            int maxRepetitionLevel,
+            int maxDefinitionLevel,
             ColumnMetaData chunk,
             String writer,
-            int longestPage)
+            int maxPageBytes)
             throws IOException {
         boolean optional = element.getRepetition_type() == FieldRepetitionType.OPTIONAL;
         this.name = element.getName();
         this.kind = kind(chunk);
         this.isJson = element.getConverted_type() == ConvertedType.JSON;
-        this.present = present;
-        this.pages = new ColumnPages(file, chunk, longestPage);
+        this.maxDefinitionLevel = maxDefinitionLevel;
+        this.pages = new ColumnPages(file, chunk, maxPageBytes);
         PrimitiveType type = new PrimitiveType(
                 optional ? Repetition.OPTIONAL : Repetition.REQUIRED, kind, element.getType_length(), name);
         this.values = new ColumnReaderImpl(
-                new ColumnDescriptor(path.toArray(String[]::new), type, repeated, present),
+                new ColumnDescriptor(path.toArray(String[]::new), type, maxRepetitionLevel, maxDefinitionLevel),
                 pages,
                 new PrimitiveConverter() {},
                 version(writer));
@@ -82,7 +82,7 @@ final class TableColumn implements TableCells {
 
     /** Writes the current value without a key, and advances. */
     void writeValue(RowBytes row) {
-        if (values.getCurrentDefinitionLevel() < present) {
+        if (values.getCurrentDefinitionLevel() < maxDefinitionLevel) {
             row.literal("null");
         } else {
             switch (kind) {
@@ -106,12 +106,12 @@ final class TableColumn implements TableCells {
     }
 
     /** The definition level of the current value or null entry. */
-    int depth() {
+    int definitionLevel() {
         return values.getCurrentDefinitionLevel();
     }
 
     /** The repetition level of the current value. Level 0 starts a new row. */
-    int repetition() {
+    int repetitionLevel() {
         return values.getCurrentRepetitionLevel();
     }
 

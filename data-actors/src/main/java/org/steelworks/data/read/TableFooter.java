@@ -22,12 +22,12 @@ import org.steelworks.data.read.record.DamagedInput;
  * @param columns the top-level columns, in order
  */
 record TableFooter(FileMetaData metadata, List<Column> columns) {
-    private static final int LONGEST = 64 << 20;
+    private static final int MAX_FOOTER_BYTES = 64 << 20;
 
     /** The nesting limit of a column's type, which is read recursively. A list takes two levels. */
     private static final int MAX_DEPTH = 200;
     /** The size of the file's trailer: the footer length and the magic bytes. */
-    private static final int TAIL = 8;
+    private static final int TRAILER_BYTES = 8;
 
     /**
      * A top-level column.
@@ -55,27 +55,27 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
     /** @throws DamagedInput if the file is not a complete Parquet file */
     static TableFooter read(FileChannel file) throws IOException {
         long length = file.size();
-        if (length < Container.TABLE_MARK.length + TAIL) {
+        if (length < Container.PARQUET_MAGIC.length + TRAILER_BYTES) {
             throw new DamagedInput("the file is not a Parquet file: it has " + length + " bytes");
         }
-        ByteBuffer tail = ByteBuffer.wrap(bytes(file, length - TAIL, TAIL)).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer tail = ByteBuffer.wrap(bytes(file, length - TRAILER_BYTES, TRAILER_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
         int footer = tail.getInt();
-        byte[] mark = new byte[Container.TABLE_MARK.length];
-        tail.get(mark);
-        if (Arrays.equals(mark, "PARE".getBytes(StandardCharsets.US_ASCII))) {
+        byte[] magic = new byte[Container.PARQUET_MAGIC.length];
+        tail.get(magic);
+        if (Arrays.equals(magic, "PARE".getBytes(StandardCharsets.US_ASCII))) {
             throw new DamagedInput("the Parquet file is encrypted; decrypt it first");
         }
-        if (!Arrays.equals(mark, Container.TABLE_MARK)) {
+        if (!Arrays.equals(magic, Container.PARQUET_MAGIC)) {
             throw new DamagedInput("the Parquet file has no end marker: it is truncated, or is not Parquet");
         }
-        if (footer <= 0 || footer > LONGEST || footer > length - TAIL - Container.TABLE_MARK.length) {
+        if (footer <= 0 || footer > MAX_FOOTER_BYTES || footer > length - TRAILER_BYTES - Container.PARQUET_MAGIC.length) {
             throw new DamagedInput(
                     "the Parquet file's footer cannot have " + Integer.toUnsignedString(footer) + " bytes");
         }
-        return parsed(bytes(file, length - TAIL - footer, footer));
+        return parse(bytes(file, length - TRAILER_BYTES - footer, footer));
     }
 
-    private static TableFooter parsed(byte[] footer) throws DamagedInput {
+    private static TableFooter parse(byte[] footer) throws DamagedInput {
         try {
             FileMetaData metadata = TableMetadata.read(new ByteArrayInputStream(footer), new FileMetaData());
             return new TableFooter(metadata, columns(metadata.getSchema()));
@@ -91,22 +91,22 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         for (int i = 0; i < schema.get(0).getNum_children(); i++) {
             SchemaElement element = schema.get(at);
             boolean isFlat = !element.isSetNum_children() || element.getNum_children() == 0;
-            boolean once = element.getRepetition_type() != FieldRepetitionType.REPEATED;
-            int behind = behind(schema, at, 1);
-            columns.add(new Column(element.getName(), isFlat && once, List.copyOf(schema.subList(at, behind))));
-            at = behind;
+            boolean notRepeated = element.getRepetition_type() != FieldRepetitionType.REPEATED;
+            int subtreeEnd = subtreeEnd(schema, at, 1);
+            columns.add(new Column(element.getName(), isFlat && notRepeated, List.copyOf(schema.subList(at, subtreeEnd))));
+            at = subtreeEnd;
         }
         return columns;
     }
 
     /** Returns the index after the subtree that starts at {@code at}. The schema lists the tree in preorder. */
-    private static int behind(List<SchemaElement> schema, int at, int depth) {
+    private static int subtreeEnd(List<SchemaElement> schema, int at, int depth) {
         if (depth > MAX_DEPTH) {
             throw new IllegalArgumentException("a column has more than " + MAX_DEPTH + " levels");
         }
         int next = at + 1;
         for (int child = 0; child < schema.get(at).getNum_children(); child++) {
-            next = behind(schema, next, depth + 1);
+            next = subtreeEnd(schema, next, depth + 1);
         }
         return next;
     }

@@ -28,14 +28,14 @@ final class TableSource implements RecordSource {
     private static final int PAGE_RECORDS = 4;
 
     /** A row group that declares more rows is corrupt, and could overflow the row counter. */
-    private static final long ROWS_BEYOND_REASON = 1L << 40;
+    private static final long MAX_ROWS_PER_GROUP = 1L << 40;
 
     private final FileChannel file;
     private final List<TableFooter.Column> columns;
     private final String writer;
     private final Iterator<RowGroup> groups;
-    private final int longest;
-    private final long mostUnpacked;
+    private final int maxRowBytes;
+    private final long maxDecompressedBytes;
     private final RowBytes row;
     private List<TableCells> values = List.of();
     private long rowsLeft;
@@ -43,7 +43,7 @@ final class TableSource implements RecordSource {
     private boolean ended;
     private long rows;
     private long records;
-    private long unpacked;
+    private long decompressedBytes;
     private long bytesRead;
 
     private TableSource(FileChannel file, TableFooter footer, List<TableFooter.Column> columns, Reading reading)
@@ -52,9 +52,9 @@ final class TableSource implements RecordSource {
         this.columns = columns;
         this.writer = footer.metadata().getCreated_by();
         this.groups = groups(footer, file.size(), reading).iterator();
-        this.longest = reading.longest();
-        this.mostUnpacked = ExpansionLimit.of(file.size());
-        this.row = new RowBytes(longest);
+        this.maxRowBytes = reading.maxRecordBytes();
+        this.maxDecompressedBytes = ExpansionLimit.of(file.size());
+        this.row = new RowBytes(maxRowBytes);
     }
 
     /**
@@ -117,17 +117,17 @@ final class TableSource implements RecordSource {
                 column.writeTo(row);
             }
         } catch (DamagedInput e) {
-            return lost(e.getMessage());
+            return skipRowGroup(e.getMessage());
         } catch (UncheckedIOException e) {
             if (e.getCause() instanceof DamagedInput damage) {
-                return lost(damage.getMessage());
+                return skipRowGroup(damage.getMessage());
             }
             throw e.getCause();
         } catch (RuntimeException e) {
             // The decoders throw many kinds of exceptions on corrupt bytes.
-            return lost("the row group is damaged");
+            return skipRowGroup("the row group is damaged");
         }
-        return finished();
+        return finishRow();
     }
 
     /** Whether any corruption has been found so far. An oversized row does not count. */
@@ -159,7 +159,7 @@ final class TableSource implements RecordSource {
     private void begin(RowGroup group) throws IOException {
         bytesRead();
         values = List.of();
-        if (group.getNum_rows() < 0 || group.getNum_rows() > ROWS_BEYOND_REASON) {
+        if (group.getNum_rows() < 0 || group.getNum_rows() > MAX_ROWS_PER_GROUP) {
             throw new DamagedInput("the row group is damaged (it has " + group.getNum_rows() + " rows)");
         }
         rowsLeft = group.getNum_rows();
@@ -169,7 +169,7 @@ final class TableSource implements RecordSource {
         List<TableCells> opened = new ArrayList<>();
         for (TableFooter.Column column : columns) {
             if (!column.isFlat()) {
-                opened.add(new NestedCells(file, column, path -> chunk(group, path), writer, longestPage()));
+                opened.add(new NestedCells(file, column, path -> chunk(group, path), writer, maxPageBytes()));
                 continue;
             }
             ColumnMetaData chunk = chunk(group, List.of(column.name()));
@@ -177,13 +177,13 @@ final class TableSource implements RecordSource {
                 throw new DamagedInput("column \"" + column.name() + "\" has " + chunk.getNum_values() + " values for "
                         + rowsLeft + " rows");
             }
-            opened.add(new TableColumn(file, column, chunk, writer, longestPage()));
+            opened.add(new TableColumn(file, column, chunk, writer, maxPageBytes()));
         }
         values = opened;
     }
 
-    private int longestPage() {
-        return (int) Math.min(Integer.MAX_VALUE, (long) PAGE_RECORDS * Math.max(longest, 1 << 20));
+    private int maxPageBytes() {
+        return (int) Math.min(Integer.MAX_VALUE, (long) PAGE_RECORDS * Math.max(maxRowBytes, 1 << 20));
     }
 
     private static ColumnMetaData chunk(RowGroup group, List<String> path) throws DamagedInput {
@@ -195,36 +195,36 @@ final class TableSource implements RecordSource {
         throw new DamagedInput("a row group lacks column \"" + String.join(".", path) + "\"");
     }
 
-    private RawLine finished() {
+    private RawLine finishRow() {
         rows++;
         rowsLeft--;
         byte[] bytes = row.end();
-        unpacked += bytes.length;
-        if (unpacked > mostUnpacked) {
+        decompressedBytes += bytes.length;
+        if (decompressedBytes > maxDecompressedBytes) {
             ended = true;
             damaged = true;
-            return faulty(
+            return errorRecord(
                     rows,
                     bytes,
                     "the file unpacks to more than " + ExpansionLimit.RATIO + " times its size; the rest was not read",
                     true);
         }
-        return row.length() > longest
-                ? faulty(rows, bytes, "the row has " + row.length() + " bytes, more than " + longest, false)
+        return row.length() > maxRowBytes
+                ? errorRecord(rows, bytes, "the row has " + row.length() + " bytes, more than " + maxRowBytes, false)
                 : new RawLine(rows, records++, bytes, "", false);
     }
 
-    private RawLine lost(String problem) {
+    private RawLine skipRowGroup(String problem) {
         damaged = true;
         long first = rows + 1;
         rows += rowsLeft;
-        String told = problem + "; " + rowsLeft + " rows from here to the end of the row group were not read";
+        String message = problem + "; " + rowsLeft + " rows from here to the end of the row group were not read";
         rowsLeft = 0;
         values = List.of();
-        return faulty(first, new byte[0], told, false);
+        return errorRecord(first, new byte[0], message, false);
     }
 
-    private RawLine faulty(long number, byte[] bytes, String problem, boolean last) {
+    private RawLine errorRecord(long number, byte[] bytes, String problem, boolean last) {
         return new RawLine(number, records++, RawLine.excerpt(bytes), problem, last);
     }
 }

@@ -6,18 +6,18 @@ import org.steelworks.data.read.record.RecordSource;
 /** Represents an unreadable file as a single error record. */
 final class UnreadableSource implements RecordSource {
     private final String problem;
-    private boolean told;
+    private boolean reported;
 
-    /** @param tells whether to emit the record. False if another byte range of the file reports the error */
-    UnreadableSource(String problem, boolean tells) {
+    /** @param report whether to emit the record. False if another byte range of the file reports the error */
+    UnreadableSource(String problem, boolean report) {
         this.problem = problem;
-        this.told = !tells;
+        this.reported = !report;
     }
 
     @Override
     public RawLine next() {
-        boolean first = !told;
-        told = true;
+        boolean first = !reported;
+        reported = true;
         return first ? RawLine.unreadable(problem) : null;
     }
 

@@ -14,15 +14,15 @@ final class ValueSource implements RecordSource {
     private static final int END = ByteCursor.END;
 
     private final ByteCursor in;
-    private final int longest;
+    private final int maxBytes;
     private long line = 1;
     private long values;
     private boolean ended;
 
-    /** @param longest the maximum size of a value, in bytes */
-    ValueSource(InputStream in, int longest) {
+    /** @param maxBytes the maximum size of a value, in bytes */
+    ValueSource(InputStream in, int maxBytes) {
         this.in = new ByteCursor(in);
-        this.longest = longest;
+        this.maxBytes = maxBytes;
     }
 
     @Override
@@ -30,34 +30,34 @@ final class ValueSource implements RecordSource {
         if (ended) {
             return null;
         }
-        JsonValueBytes value = new JsonValueBytes(longest);
+        JsonValueBytes value = new JsonValueBytes(maxBytes);
         try {
             int c = read();
             // Skip whitespace, commas and byte order marks between values.
             while (c != END && (c <= ' ' || c == ',' || c == 0xEF || c == 0xBB || c == 0xBF)) {
                 c = read();
             }
-            long begun = line;
+            long startLine = line;
             while (c != END) {
                 value.add(c);
                 if (value.isClosed()) {
-                    return record(begun, value, value.problem(), false);
+                    return record(startLine, value, value.problem(), false);
                 }
                 c = read();
             }
             ended = true;
             return value.length() == 0
                     ? null
-                    : record(begun, value, "the file ends in the middle of a JSON value", true);
+                    : record(startLine, value, "the file ends in the middle of a JSON value", true);
         } catch (DamagedInput e) {
             ended = true;
             return record(line, value, e.getMessage(), true);
         }
     }
 
-    private RawLine record(long begun, JsonValueBytes value, String problem, boolean last) {
+    private RawLine record(long startLine, JsonValueBytes value, String problem, boolean last) {
         byte[] bytes = problem.isEmpty() ? value.bytes() : RawLine.excerpt(value.bytes());
-        return new RawLine(begun, values++, bytes, problem, last);
+        return new RawLine(startLine, values++, bytes, problem, last);
     }
 
     private int read() throws IOException {

@@ -11,7 +11,7 @@ import org.steelworks.text.chat.PlainKeys;
  */
 record WantedColumns(List<String> names) {
     boolean has(String column) {
-        return names.isEmpty() || names.contains(column) || names.contains(PlainKeys.plain(column));
+        return names.isEmpty() || names.contains(column) || names.contains(PlainKeys.normalize(column));
     }
 
     /** @throws DamagedInput if the table has none of them */

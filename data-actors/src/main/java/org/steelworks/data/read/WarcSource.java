@@ -27,13 +27,13 @@ import org.steelworks.text.encoding.Encoding;
  * thread-safe.
  */
 final class WarcSource implements RecordSource {
-    private static final byte[] MARK = "WARC/".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] MAGIC = "WARC/".getBytes(StandardCharsets.US_ASCII);
     private static final int HEADER_BYTES = 1 << 20;
     private static final int URL_CHARACTERS = 300;
-    private static final String AGAIN = "; download the file again";
+    private static final String DOWNLOAD_HINT = "; download the file again";
 
     private final InputStream in;
-    private final int longest;
+    private final int maxBytes;
     private final ByteBuffer buffer = ByteBuffer.allocate(1 << 16).flip();
     private final Input input = new Input();
     private long records;
@@ -86,9 +86,9 @@ final class WarcSource implements RecordSource {
         public void close() {}
     }
 
-    WarcSource(InputStream in, int longest) {
+    WarcSource(InputStream in, int maxBytes) {
         this.in = in;
-        this.longest = longest;
+        this.maxBytes = maxBytes;
     }
 
     @Override
@@ -116,7 +116,7 @@ final class WarcSource implements RecordSource {
             buffer.clear().flip();
         }
         if (failure == null) {
-            return problem("the WARC record is truncated, or its header or length is wrong" + AGAIN, false);
+            return problem("the WARC record is truncated, or its header or length is wrong" + DOWNLOAD_HINT, false);
         }
         if (!(failure instanceof DamagedInput damage)) {
             throw failure;
@@ -129,7 +129,7 @@ final class WarcSource implements RecordSource {
     /** The next record, or null if it is not a document or the file has ended. */
     private RawLine record() throws IOException {
         url = "";
-        if (!toRecord()) {
+        if (!seekRecord()) {
             ended = true;
             return null;
         }
@@ -147,7 +147,7 @@ final class WarcSource implements RecordSource {
             throw new IOException("negative length");
         }
         input.allowed = Long.MAX_VALUE;
-        byte[] body = wanted && size <= longest ? record.body().stream().readAllBytes() : null;
+        byte[] body = wanted && size <= maxBytes ? record.body().stream().readAllBytes() : null;
         record.body().consume();
         if (has(1) && !(isLineEnd(0) && (!has(2) || isLineEnd(1)))) {
             throw new IOException("no blank line after the record");
@@ -168,7 +168,7 @@ final class WarcSource implements RecordSource {
                 return problem("the crawler received an HTTP error or redirect instead of the page", false);
             }
             byte[] body = decoded(response);
-            return body.length > longest
+            return body.length > maxBytes
                     ? tooLong()
                     : text(body, response.headers().first("Content-Type").orElse("text/html"));
         } catch (IOException | IllegalArgumentException e) {
@@ -188,14 +188,14 @@ final class WarcSource implements RecordSource {
             throw new EOFException();
         }
         if (!response.headers().contains("Content-Encoding", "deflate")) {
-            return response.bodyDecoded().stream().readNBytes(longest + 1);
+            return response.bodyDecoded().stream().readNBytes(maxBytes + 1);
         }
         // jwarc loops forever on truncated deflate data, and does not accept the zlib header that HTTP prescribes.
-        byte[] packed = response.body().stream().readAllBytes();
+        byte[] compressed = response.body().stream().readAllBytes();
         DeflateParameters parameters = new DeflateParameters();
-        parameters.setWithZlibHeader(DeflateCompressorInputStream.matches(packed, packed.length));
-        try (InputStream inflated = new DeflateCompressorInputStream(new ByteArrayInputStream(packed), parameters)) {
-            return inflated.readNBytes(longest + 1);
+        parameters.setWithZlibHeader(DeflateCompressorInputStream.matches(compressed, compressed.length));
+        try (InputStream inflated = new DeflateCompressorInputStream(new ByteArrayInputStream(compressed), parameters)) {
+            return inflated.readNBytes(maxBytes + 1);
         }
     }
 
@@ -219,7 +219,7 @@ final class WarcSource implements RecordSource {
     }
 
     private RawLine tooLong() {
-        return problem("the record has more than " + longest + " bytes; extract and split it", false);
+        return problem("the record has more than " + maxBytes + " bytes; extract and split it", false);
     }
 
     /** Creates an error record with the URL as its excerpt. */
@@ -230,13 +230,13 @@ final class WarcSource implements RecordSource {
     }
 
     /** Moves to the next header. Other text before it is an error, unless one has just been reported. */
-    private boolean toRecord() throws IOException {
+    private boolean seekRecord() throws IOException {
         boolean lineStart = true;
         while (has(1)) {
             if (lineStart
                     && buffer.get(buffer.position()) == 'W'
-                    && has(MARK.length)
-                    && buffer.slice(buffer.position(), MARK.length).equals(ByteBuffer.wrap(MARK))) {
+                    && has(MAGIC.length)
+                    && buffer.slice(buffer.position(), MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
                 searching = false;
                 records++;
                 return true;

@@ -12,8 +12,8 @@ final class ZippedFile extends BlockStream {
     private final ZipArchiveInputStream zip;
     private String name;
 
-    ZippedFile(InputStream packed) {
-        zip = new ZipArchiveInputStream(packed, StandardCharsets.UTF_8.name(), true, true);
+    ZippedFile(InputStream compressed) {
+        zip = new ZipArchiveInputStream(compressed, StandardCharsets.UTF_8.name(), true, true);
     }
 
     @Override
@@ -39,9 +39,9 @@ final class ZippedFile extends BlockStream {
     private String next() throws IOException {
         for (ZipArchiveEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
             String entryName = entry.getName();
-            String last = entryName.substring(entryName.lastIndexOf('/') + 1);
-            boolean added = entryName.startsWith("__MACOSX/") || last.startsWith("._") || last.equals(".DS_Store");
-            if (entry.isDirectory() || added) {
+            String fileName = entryName.substring(entryName.lastIndexOf('/') + 1);
+            boolean isMetadata = entryName.startsWith("__MACOSX/") || fileName.startsWith("._") || fileName.equals(".DS_Store");
+            if (entry.isDirectory() || isMetadata) {
                 continue;
             }
             if (!zip.canReadEntryData(entry)) {

@@ -17,7 +17,7 @@ import org.steelworks.data.shard.format.InvalidShard;
 /** Reads the token IDs of a run's samples. Thread-safe if callers do not share output arrays. */
 public final class BlockSource {
     /** Disables the ID range check, for samples that hold more than plain token IDs. */
-    public static final int ANY_NUMBER = Integer.MAX_VALUE;
+    public static final int NO_ID_LIMIT = Integer.MAX_VALUE;
 
     private final BlockTable table;
     private final SampleOrder order;
@@ -29,7 +29,7 @@ public final class BlockSource {
      * Connects a ledger with the files that hold its shards.
      *
      * @param order the sample order for the same ledger
-     * @param idLimit the number of embedding rows, which token IDs must stay below, or {@link #ANY_NUMBER}
+     * @param idLimit the number of embedding rows, which token IDs must stay below, or {@link #NO_ID_LIMIT}
      * @throws InvalidShard if a shard of the ledger is missing from its set
      */
     public BlockSource(ShardMixture files, DataLedger ledger, SampleOrder order, int idLimit) throws InvalidShard {
@@ -95,7 +95,7 @@ public final class BlockSource {
     }
 
     private void requireKnownIds(BlockAddress address, int[] ids, int offset) throws IOException {
-        for (int i = 0; i < blockLength && idLimit != ANY_NUMBER; i++) {
+        for (int i = 0; i < blockLength && idLimit != NO_ID_LIMIT; i++) {
             int id = ids[offset + i];
             if (id < 0 || id >= idLimit) {
                 ShardSet.Member shard = shards.get(address.shard());

@@ -27,7 +27,7 @@ final class DigestLog {
     static final String DAMAGE = "damage";
 
     private static final Logger LOG = LoggerFactory.getLogger(DigestLog.class);
-    private static final Duration UNUSED = Duration.ofDays(180);
+    private static final Duration MAX_IDLE_AGE = Duration.ofDays(180);
     private static final int SPARE_LINES = 64;
     private static final AtomicBoolean WARNED = new AtomicBoolean();
     private static final AtomicBoolean PRUNED = new AtomicBoolean();
@@ -87,19 +87,19 @@ final class DigestLog {
     }
 
     /** Empty for an unknown file. Do not modify the result. */
-    Map<String, String> get(Path of) {
-        return entries.getOrDefault(name(of), Map.of());
+    Map<String, String> get(Path target) {
+        return entries.getOrDefault(name(target), Map.of());
     }
 
     /** Keys and values are ASCII without spaces. A cache that cannot be written causes one warning. */
-    synchronized void put(Path of, Map<String, String> facts) {
-        remember(name(of), new HashMap<>(facts));
+    synchronized void put(Path target, Map<String, String> facts) {
+        remember(name(target), new HashMap<>(facts));
         try {
             if (!Files.exists(file)) {
                 Files.createDirectories(file.getParent());
                 prune();
             }
-            Files.writeString(file, line(name(of), facts), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            Files.writeString(file, line(name(target), facts), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             if (facts.containsKey(DAMAGE)) {
                 Disk.sync(file);
             }
@@ -111,15 +111,15 @@ final class DigestLog {
     /** Deletes the cache files of folders that nobody has opened for months. */
     private void prune() throws IOException {
         if (PRUNED.compareAndSet(false, true)) {
-            long limit = Instant.now().minus(UNUSED).toEpochMilli();
+            long limit = Instant.now().minus(MAX_IDLE_AGE).toEpochMilli();
             for (Path old : Disk.list(file.getParent(), other -> other.toFile().lastModified() < limit)) {
                 Files.deleteIfExists(old);
             }
         }
     }
 
-    private static String name(Path of) {
-        return URLEncoder.encode(of.getFileName().toString(), StandardCharsets.UTF_8);
+    private static String name(Path target) {
+        return URLEncoder.encode(target.getFileName().toString(), StandardCharsets.UTF_8);
     }
 
     /** It starts with the line break, so that a torn line before it does not spoil it. */

@@ -14,9 +14,9 @@ import org.steelworks.core.digest.Sha256;
 /** Digests of whole files, as lower-case hex. */
 public final class FileDigest {
     /** For files of at least this size, Steel-LLM hashes only the two ends. */
-    private static final long ORIGINAL_WHOLE = 50_000_000;
+    private static final long PARTIAL_HASH_THRESHOLD = 50_000_000;
 
-    private static final long ORIGINAL_END = 25_000_000;
+    private static final long PARTIAL_HASH_BYTES = 25_000_000;
 
     private FileDigest() {}
 
@@ -40,12 +40,12 @@ public final class FileDigest {
         long bytes = Files.size(file);
         MessageDigest digest = md5();
         try (InputStream in = Files.newInputStream(file)) {
-            if (bytes < ORIGINAL_WHOLE) {
+            if (bytes < PARTIAL_HASH_THRESHOLD) {
                 update(digest, in, bytes);
             } else {
-                update(digest, in, ORIGINAL_END);
-                in.skipNBytes(bytes - 2 * ORIGINAL_END);
-                update(digest, in, ORIGINAL_END);
+                update(digest, in, PARTIAL_HASH_BYTES);
+                in.skipNBytes(bytes - 2 * PARTIAL_HASH_BYTES);
+                update(digest, in, PARTIAL_HASH_BYTES);
             }
         }
         return HexFormat.of().formatHex(digest.digest());
@@ -53,14 +53,14 @@ public final class FileDigest {
 
     private static void update(MessageDigest digest, InputStream in, long bytes) throws IOException {
         byte[] buffer = new byte[1 << 18];
-        long left = bytes;
-        while (left > 0) {
-            int read = in.read(buffer, 0, (int) Math.min(buffer.length, left));
+        long remaining = bytes;
+        while (remaining > 0) {
+            int read = in.read(buffer, 0, (int) Math.min(buffer.length, remaining));
             if (read < 0) {
                 return;
             }
             digest.update(buffer, 0, read);
-            left -= read;
+            remaining -= read;
         }
     }
 

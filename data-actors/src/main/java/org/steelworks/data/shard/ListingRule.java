@@ -11,13 +11,13 @@ import org.steelworks.data.growth.ListedShard;
  */
 public final class ListingRule {
     /** Leaves 1 MiB for the rest of the message. */
-    static final long MOST_BYTES = 15L << 20;
+    static final long MAX_BYTES = 15L << 20;
 
     /** The serialized size of a shard's hash and block count, including length and class tags. */
     static final int SHARD_BYTES = 48;
 
     /** The maximum number of per-shard messages in a list. */
-    static final int MOST_SENTENCES = 20;
+    static final int MAX_MESSAGES = 20;
 
     private ListingRule() {}
 
@@ -35,20 +35,20 @@ public final class ListingRule {
                 bytes += SHARD_BYTES + shard.name().getBytes(StandardCharsets.UTF_8).length;
             }
         }
-        return bytes <= MOST_BYTES
+        return bytes <= MAX_BYTES
                 ? ""
                 : "the run would have " + shards + " shards, whose list takes " + bytes
-                        + " bytes, and the limit for a message between nodes is " + MOST_BYTES
+                        + " bytes, and the limit for a message between nodes is " + MAX_BYTES
                         + ": pack the text into fewer shards, with a larger --blocks-per-shard";
     }
 
     /** Truncates a long list of messages, and appends the number omitted. */
-    public static List<String> shortened(List<String> sentences) {
-        if (sentences.size() <= MOST_SENTENCES) {
-            return sentences;
+    public static List<String> shortened(List<String> messages) {
+        if (messages.size() <= MAX_MESSAGES) {
+            return messages;
         }
-        List<String> first = new ArrayList<>(sentences.subList(0, MOST_SENTENCES));
-        first.add("and " + (sentences.size() - MOST_SENTENCES) + " more of this sort");
+        List<String> first = new ArrayList<>(messages.subList(0, MAX_MESSAGES));
+        first.add("and " + (messages.size() - MAX_MESSAGES) + " more of this sort");
         return first;
     }
 }

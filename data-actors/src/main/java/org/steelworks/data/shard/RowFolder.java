@@ -15,7 +15,7 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class RowFolder implements AutoCloseable {
     private static final String PREFIX = "rows";
     /** The number of ints per shard (256 MiB). */
-    private static final long SHARD = 1L << 26;
+    private static final long SHARD_ELEMENTS = 1L << 26;
 
     private final ShardFolder folder;
     private final ShardWriter writer;
@@ -24,7 +24,7 @@ public final class RowFolder implements AutoCloseable {
     private final int rowLength;
     private final long shardRows;
     private long rows;
-    private long open;
+    private long rowsInShard;
 
     /**
      * @param tokenizer the tokenizer's folder, whose files are copied next to the rows
@@ -33,9 +33,9 @@ public final class RowFolder implements AutoCloseable {
     public RowFolder(Path out, Path tokenizer, int rowLength, int padding) throws IOException {
         this.folder = ShardFolder.begin(out, tokenizer);
         this.rowLength = rowLength;
-        this.shardRows = Math.max(1, SHARD / rowLength);
+        this.shardRows = Math.max(1, SHARD_ELEMENTS / rowLength);
         this.writer = new ShardWriter(
-                folder.aside(),
+                folder.staging(),
                 PREFIX,
                 new ShardWriter.Format(TokenType.INT32, rowLength, shardRows * rowLength, true, padding),
                 0);
@@ -57,8 +57,8 @@ public final class RowFolder implements AutoCloseable {
         try {
             writer.tokens(row, 0, row.length);
             rows++;
-            open++;
-            if (open == shardRows) {
+            rowsInShard++;
+            if (rowsInShard == shardRows) {
                 seal();
             }
         } catch (UncheckedIOException e) {
@@ -67,9 +67,9 @@ public final class RowFolder implements AutoCloseable {
     }
 
     private void seal() throws IOException {
-        writer.seal(open * rowLength);
+        writer.seal(rowsInShard * rowLength);
         shards.add(writer.takeSealed().get(0).hashed());
-        open = 0;
+        rowsInShard = 0;
     }
 
     /** Rows so far. */
@@ -80,7 +80,7 @@ public final class RowFolder implements AutoCloseable {
     /** Completes the shard set. At least one row must have been added. */
     public void publish(Tokenizer tokenizer) throws IOException {
         try {
-            if (open > 0) {
+            if (rowsInShard > 0) {
                 seal();
             }
         } catch (UncheckedIOException e) {

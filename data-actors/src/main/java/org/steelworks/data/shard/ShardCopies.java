@@ -60,43 +60,43 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
      * Opens shards after downloading those that are in S3.
      *
      * @param paths the paths in the recipe
-     * @param known whether {@code opening} checks expected digests. If so, S3 is contacted only if the local copies do
+     * @param digestsKnown whether {@code opener} checks expected digests. If so, S3 is contacted only if the local copies do
      *     not match.
      */
-    public <T> T fetchAndOpen(List<String> paths, boolean known, HashProgress progress, Futures.Blocking<T> opening)
+    public <T> T fetchAndOpen(List<String> paths, boolean digestsKnown, HashProgress progress, Futures.Blocking<T> opener)
             throws IOException {
         List<S3Url> urls =
                 paths.stream().filter(S3Url::isUrl).map(S3Url::parse).distinct().toList();
         if (urls.isEmpty() || remote == null) {
-            return opening.get();
+            return opener.get();
         }
-        if (known && remote.areComplete(urls)) {
+        if (digestsKnown && remote.areComplete(urls)) {
             try {
-                return opening.get();
+                return opener.get();
             } catch (InvalidShard e) {
                 LoggerFactory.getLogger(ShardCopies.class).info("Updating the copies of {}: {}", urls, e.getMessage());
             }
         }
         remote.fetch(urls, progress);
-        return opening.get();
+        return opener.get();
     }
 
     /** Resolves a path on this node, using the copy of its closest enclosing folder. */
-    public Path here(Path path) {
+    public Path localPath(Path path) {
         Optional<S3Url> url = S3Url.givenAs(path);
         if (url.isPresent()) {
             return S3Cache.ofProcess().path(url.get());
         }
-        Path asked = path.normalize();
+        Path normalized = path.normalize();
         Copy closest = null;
         for (Copy copy : copies) {
-            boolean around = asked.startsWith(copy.of());
-            if (around
+            boolean encloses = normalized.startsWith(copy.of());
+            if (encloses
                     && (closest == null
                             || copy.of().getNameCount() > closest.of().getNameCount())) {
                 closest = copy;
             }
         }
-        return closest == null ? path : closest.at().resolve(closest.of().relativize(asked));
+        return closest == null ? path : closest.at().resolve(closest.of().relativize(normalized));
     }
 }

@@ -20,7 +20,7 @@ public final class ShardFolder {
     public static final String QUARANTINE = "quarantine.jsonl";
 
     static final String TOKENIZER = "tokenizer";
-    private static final String ASIDE = ".packing";
+    private static final String STAGING = ".packing";
     private static final String JOURNAL = "journal";
     private static final List<String> TOKENIZER_FILES = List.of(
             "tokenizer.json",
@@ -33,12 +33,12 @@ public final class ShardFolder {
             "LICENSE");
 
     private final Path out;
-    private final Path aside;
+    private final Path staging;
     private final Path tokenizer;
 
     private ShardFolder(Path out, Path tokenizer) {
         this.out = out;
-        this.aside = out.resolve(ASIDE);
+        this.staging = out.resolve(STAGING);
         this.tokenizer = tokenizer;
     }
 
@@ -58,13 +58,13 @@ public final class ShardFolder {
             throw new FileAlreadyExistsException(out.resolve(ShardIndex.FILE)
                     + ": this folder holds packed shards already; choose another with --out, or remove them first");
         }
-        Files.createDirectories(folder.aside);
+        Files.createDirectories(folder.staging);
         return folder;
     }
 
     /** Undoes an interrupted publication. Refuses a folder with other shards, or with another tokenizer. */
     public void recover() throws IOException {
-        takeBack();
+        undoPublication();
         List<Path> shards = Disk.list(out, file -> file.toString().endsWith(".bin"));
         if (!shards.isEmpty()) {
             throw new FileAlreadyExistsException(shards.get(0) + ": this folder holds " + shards.size()
@@ -79,7 +79,7 @@ public final class ShardFolder {
 
     /** Deletes all staged files except these and the journal. */
     public void keepOnly(Set<Path> kept) throws IOException {
-        for (Path file : written()) {
+        for (Path file : stagedFiles()) {
             if (!kept.contains(file)) {
                 Disk.delete(file);
             }
@@ -88,7 +88,7 @@ public final class ShardFolder {
 
     /** Where the writer may record its progress. This file is not published. */
     public Path journal() {
-        return aside.resolve(JOURNAL);
+        return staging.resolve(JOURNAL);
     }
 
     /** The paths of a shard and of its source file. */
@@ -97,13 +97,13 @@ public final class ShardFolder {
         return List.of(file, SourceFile.of(file));
     }
 
-    private List<Path> written() throws IOException {
-        return Disk.list(aside, file -> !file.equals(journal()));
+    private List<Path> stagedFiles() throws IOException {
+        return Disk.list(staging, file -> !file.equals(journal()));
     }
 
     /** The staging folder, to which all output is written. */
-    public Path aside() {
-        return aside;
+    public Path staging() {
+        return staging;
     }
 
     /** Publishes the staged files, with the tokenizer's files and the index. */
@@ -111,48 +111,48 @@ public final class ShardFolder {
         if (!holdsTokenizer()) {
             copyTokenizer();
         }
-        Path indexAside = aside.resolve(ShardIndex.FILE);
-        Files.write(indexAside, index.toJson().getBytes(StandardCharsets.UTF_8));
-        for (Path file : written()) {
+        Path stagedIndex = staging.resolve(ShardIndex.FILE);
+        Files.write(stagedIndex, index.toJson().getBytes(StandardCharsets.UTF_8));
+        for (Path file : stagedFiles()) {
             Disk.sync(file);
         }
-        Disk.sync(aside);
-        for (Path file : written()) {
-            if (!file.equals(indexAside)) {
+        Disk.sync(staging);
+        for (Path file : stagedFiles()) {
+            if (!file.equals(stagedIndex)) {
                 Disk.rename(file, out.resolve(file.getFileName()));
             }
         }
         Disk.sync(out);
-        Disk.rename(indexAside, out.resolve(ShardIndex.FILE));
+        Disk.rename(stagedIndex, out.resolve(ShardIndex.FILE));
         Disk.sync(out);
     }
 
     /** Deletes the staging folder. Close its files first, because NFS keeps open ones. */
     public void cleanUp() throws IOException {
-        Disk.delete(aside);
+        Disk.delete(staging);
     }
 
     /** A staged index means that publication was interrupted. Moves the published files back to the staging folder. */
-    private void takeBack() throws IOException {
-        if (!Files.exists(aside.resolve(ShardIndex.FILE))) {
+    private void undoPublication() throws IOException {
+        if (!Files.exists(staging.resolve(ShardIndex.FILE))) {
             return;
         }
         List<Path> published = new ArrayList<>();
         try {
-            ShardIndex.read(aside).shards().forEach(shard -> published.addAll(files(out, shard)));
+            ShardIndex.read(staging).shards().forEach(shard -> published.addAll(files(out, shard)));
         } catch (InvalidShard e) {
             // A torn index was never synced, so no renaming had begun and nothing of ours is in the folder.
             return;
         }
         // Copied, not moved: the file may belong to steel prepare if this packing rejected nothing.
-        if (Files.exists(out.resolve(QUARANTINE)) && !Files.exists(aside.resolve(QUARANTINE))) {
-            Files.copy(out.resolve(QUARANTINE), aside.resolve(QUARANTINE));
+        if (Files.exists(out.resolve(QUARANTINE)) && !Files.exists(staging.resolve(QUARANTINE))) {
+            Files.copy(out.resolve(QUARANTINE), staging.resolve(QUARANTINE));
         }
         if (!holdsTokenizer()) {
             published.add(out.resolve(TOKENIZER));
         }
         for (Path file : published) {
-            Path back = aside.resolve(file.getFileName());
+            Path back = staging.resolve(file.getFileName());
             if (Files.exists(file) && !Files.exists(back)) {
                 Disk.rename(file, back);
             }
@@ -160,12 +160,12 @@ public final class ShardFolder {
     }
 
     private boolean holdsTokenizer() throws IOException {
-        Path place = out.resolve(TOKENIZER);
-        return Files.isDirectory(place) && Files.isSameFile(place, tokenizer);
+        Path destination = out.resolve(TOKENIZER);
+        return Files.isDirectory(destination) && Files.isSameFile(destination, tokenizer);
     }
 
     private void copyTokenizer() throws IOException {
-        Path copies = Files.createDirectories(aside.resolve(TOKENIZER));
+        Path copies = Files.createDirectories(staging.resolve(TOKENIZER));
         for (String name : TOKENIZER_FILES) {
             if (Files.isRegularFile(tokenizer.resolve(name))) {
                 Files.copy(tokenizer.resolve(name), copies.resolve(name));

@@ -32,25 +32,25 @@ public record ShardListing(
 
     /** Describes the shards that differ from another node's listing, or returns an empty string if none do. */
     public String difference(ShardListing other) {
-        List<String> said = new ArrayList<>();
+        List<String> differences = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
             Map<String, String> mine = names(sets.get(set));
             Map<String, String> others = names(other.sets.get(set));
             mine.forEach((content, name) -> {
                 if (!others.containsKey(content)) {
-                    said.add(name + " with sha256 " + content + " exists only here");
+                    differences.add(name + " with sha256 " + content + " exists only here");
                 }
             });
             others.forEach((content, name) -> {
                 if (!mine.containsKey(content)) {
-                    said.add(name + " with sha256 " + content + " exists only there");
+                    differences.add(name + " with sha256 " + content + " exists only there");
                 }
             });
         }
         if (validation != null && !validation.equals(other.validation)) {
-            said.add("the shards of data.validation differ");
+            differences.add("the shards of data.validation differ");
         }
-        return String.join("; ", said);
+        return String.join("; ", differences);
     }
 
     private static Map<String, String> names(List<ListedShard> set) {

@@ -61,7 +61,7 @@ public final class ShardMixture implements AutoCloseable {
      */
     public ShardMixture with(int set, ShardOffer offer) {
         boolean held = offer.shards().members().stream()
-                .allMatch(member -> sets.get(set).holds(member.entry()));
+                .allMatch(member -> sets.get(set).contains(member.entry()));
         if (held) {
             offer.close();
             return this;
@@ -103,7 +103,7 @@ public final class ShardMixture implements AutoCloseable {
             }
         }
         List<Long> weights =
-                Mixture.wholeWeights(sources.stream().map(ShardSource::weight).toList());
+                Mixture.integerWeights(sources.stream().map(ShardSource::weight).toList());
         AppendRule.Decision decision = AppendRule.decide(DataLedger.empty(weights), candidates, 0);
         if (decision instanceof AppendRule.Accept accept) {
             return accept;

@@ -32,7 +32,7 @@ public final class ShardOffer implements AutoCloseable {
         ShardSet shards = ShardSet.open(paths, expectation);
         try {
             for (ShardSet.Member member : shards.members()) {
-                requireApart(sets, member.shard().file());
+                requireOutside(sets, member.shard().file());
             }
             if (shards.members().isEmpty()) {
                 throw new InvalidShard(paths + ": these shards hold nothing but padding; pack text into them");
@@ -45,10 +45,10 @@ public final class ShardOffer implements AutoCloseable {
     }
 
     /** Rejects a file inside an unindexed initial folder, because a restart would count it among the initial shards. */
-    private static void requireApart(List<Path> sets, Path file) throws IOException {
+    private static void requireOutside(List<Path> sets, Path file) throws IOException {
         for (Path folder : sets) {
-            boolean without = Files.isDirectory(folder) && !Files.exists(folder.resolve(ShardIndex.FILE));
-            if (without && file.toRealPath().startsWith(folder.toRealPath())) {
+            boolean unindexed = Files.isDirectory(folder) && !Files.exists(folder.resolve(ShardIndex.FILE));
+            if (unindexed && file.toRealPath().startsWith(folder.toRealPath())) {
                 throw new InvalidShard(file + " lies in " + folder + ", whose shards the run began with: the next start"
                         + " would count it among those. Move it to a folder of its own and add it there");
             }

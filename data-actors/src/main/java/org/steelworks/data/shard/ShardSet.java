@@ -72,9 +72,9 @@ public final class ShardSet implements AutoCloseable {
     ShardSet with(ShardSet added) {
         List<Member> all = new ArrayList<>(members);
         all.addAll(added.members);
-        List<String> said = new ArrayList<>(notes);
-        said.addAll(added.notes);
-        return new ShardSet(all, said);
+        List<String> allNotes = new ArrayList<>(notes);
+        allNotes.addAll(added.notes);
+        return new ShardSet(all, allNotes);
     }
 
     /** Notes on skipped files, one sentence each. */
@@ -88,7 +88,7 @@ public final class ShardSet implements AutoCloseable {
     }
 
     /** Whether the set has a shard with this content. */
-    boolean holds(ShardEntry entry) {
+    boolean contains(ShardEntry entry) {
         return byHash.containsKey(entry.sha256());
     }
 

@@ -55,19 +55,19 @@ final class ShardSetReader {
 
     List<String> notes() {
         return found.stream()
-                .filter(one -> one.samples() == 0)
-                .map(one -> name(one.shard().file()) + " holds nothing but padding and was skipped")
+                .filter(candidate -> candidate.samples() == 0)
+                .map(candidate -> name(candidate.shard().file()) + " holds nothing but padding and was skipped")
                 .toList();
     }
 
     List<ShardSet.Member> arranged() {
-        Stream<Found> used = found.stream().filter(one -> one.samples() != 0);
+        Stream<Found> used = found.stream().filter(candidate -> candidate.samples() != 0);
         if (everyBlock()) {
             used = used.sorted(Comparator.comparing(Found::originalIdentity)
-                    .thenComparing(one -> one.shard().file().toString()));
+                    .thenComparing(candidate -> candidate.shard().file().toString()));
         }
-        return used.map(one -> new ShardSet.Member(
-                        name(one.shard().file()), new ShardEntry(one.shard().sha256(), one.samples()), one.shard()))
+        return used.map(candidate -> new ShardSet.Member(
+                        name(candidate.shard().file()), new ShardEntry(candidate.shard().sha256(), candidate.samples()), candidate.shard()))
                 .toList();
     }
 

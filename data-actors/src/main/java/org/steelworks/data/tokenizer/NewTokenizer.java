@@ -44,7 +44,7 @@ public final class NewTokenizer {
         }
         Files.createDirectories(folder);
         ObjectNode frame = BpeDefinition.frame(true, false, added);
-        try (OutputStream out = Files.newOutputStream(folder.resolve(TokenizerFolder.WHOLE))) {
+        try (OutputStream out = Files.newOutputStream(folder.resolve(TokenizerFolder.TOKENIZER_JSON))) {
             new TokenizerDefinition(frame, vocabulary, merges).write(frame, out);
         }
         Files.write(folder.resolve(CONFIG), Resources.bytes(NewTokenizer.class, "/quickstart/tokenizer/" + CONFIG));

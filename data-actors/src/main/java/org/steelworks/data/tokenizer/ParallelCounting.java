@@ -26,25 +26,25 @@ final class ParallelCounting implements AutoCloseable {
 
     private final WordCounts words;
     private final ExecutorService threads;
-    private final int window;
-    private final Map<Integer, Gathered> gathered = new HashMap<>();
+    private final int maxInFlight;
+    private final Map<Integer, Gathered> pending = new HashMap<>();
     private final List<Future<?>> running = new ArrayList<>();
     private long documents;
 
     ParallelCounting(WordCounts words, int parallelism) {
         this.words = words;
-        this.window = 2 * parallelism;
+        this.maxInFlight = 2 * parallelism;
         this.threads = Executors.newFixedThreadPool(parallelism, Daemons.named("count"));
     }
 
     /** Adds a document. Blocks if too many batches are in flight. */
     void add(String text) {
         int level = WordCounts.level(documents++);
-        Gathered batch = gathered.computeIfAbsent(level, first -> new Gathered());
+        Gathered batch = pending.computeIfAbsent(level, first -> new Gathered());
         batch.texts.add(text);
         batch.chars += text.length();
         if (batch.chars >= BATCH_CHARS || batch.texts.size() >= BATCH_TEXTS) {
-            gathered.remove(level);
+            pending.remove(level);
             submit(level, batch.texts);
         }
     }
@@ -52,7 +52,7 @@ final class ParallelCounting implements AutoCloseable {
     private void submit(int level, List<String> texts) {
         WordCounts.Batch batch = new WordCounts.Batch(level, texts);
         running.add(threads.submit(() -> words.add(batch)));
-        if (running.size() > window) {
+        if (running.size() > maxInFlight) {
             await(running.remove(0));
         }
     }
@@ -70,8 +70,8 @@ final class ParallelCounting implements AutoCloseable {
 
     /** Waits until every document is counted. */
     void finish() {
-        gathered.forEach((level, batch) -> submit(level, batch.texts));
-        gathered.clear();
+        pending.forEach((level, batch) -> submit(level, batch.texts));
+        pending.clear();
         running.forEach(ParallelCounting::await);
         running.clear();
     }

@@ -14,7 +14,7 @@ import org.steelworks.text.tokens.Tokenizer;
 /** Compares the token counts of several tokenizers on the same documents, by writing system. */
 public final class TokenRates {
     /** The limit per writing system. More text would barely change the result. */
-    private static final long MOST_CHARACTERS = 5_000_000;
+    private static final long MAX_CHARACTERS = 5_000_000;
 
     /**
      * The totals for one writing system.
@@ -58,7 +58,7 @@ public final class TokenRates {
 
     private void add(String text) {
         Sum sum = sums.computeIfAbsent(Writing.of(text), writing -> new Sum(tokenizers.size()));
-        if (sum.characters >= MOST_CHARACTERS || Tokenizer.unpairedSurrogate(text) >= 0) {
+        if (sum.characters >= MAX_CHARACTERS || Tokenizer.unpairedSurrogate(text) >= 0) {
             return;
         }
         sum.documents++;

@@ -15,25 +15,25 @@ import org.steelworks.text.merges.WordCounts;
 /** Trains a tokenizer on the documents of files and writes its folder. */
 public final class TokenizerTraining {
     /** The limit on the total size of the distinct words. */
-    private static final long MOST_WORD_BYTES = 128 << 20;
+    private static final long MAX_WORD_BYTES = 128 << 20;
     /** The bytes of heap that the merge search needs per byte of distinct words. */
     private static final int MEMORY_PER_BYTE = 24;
 
-    private static final int BYTES = 256;
+    private static final int BYTE_TOKENS = 256;
 
     /**
      * The training configuration.
      *
      * @param size the maximum vocabulary size, including special tokens
-     * @param leastCount the minimum frequency for merging a pair
+     * @param minFrequency the minimum frequency for merging a pair
      */
-    public record Spec(List<Path> in, Path out, int size, long leastCount, int threads) {
+    public record Spec(List<Path> in, Path out, int size, long minFrequency, int threads) {
         public Spec {
             in = List.copyOf(in);
-            int least = BYTES + NewTokenizer.specialTokens();
-            if (size < least || size > ByteLevelBpe.MAX_IDS) {
+            int minSize = BYTE_TOKENS + NewTokenizer.specialTokens();
+            if (size < minSize || size > ByteLevelBpe.MAX_IDS) {
                 throw new IllegalArgumentException("--vocab-size " + size + ": a tokenizer of this kind has at least "
-                        + least + " tokens (256 bytes and " + NewTokenizer.specialTokens()
+                        + minSize + " tokens (256 bytes and " + NewTokenizer.specialTokens()
                         + " special tokens) and at most "
                         + ByteLevelBpe.MAX_IDS);
             }
@@ -75,7 +75,7 @@ public final class TokenizerTraining {
         }
         DocumentTexts texts = DocumentTexts.in(spec.in());
         long memory = Runtime.getRuntime().maxMemory() / MEMORY_PER_BYTE;
-        WordCounts words = new WordCounts(Math.min(MOST_WORD_BYTES, memory));
+        WordCounts words = new WordCounts(Math.min(MAX_WORD_BYTES, memory));
         try (ParallelCounting counting = new ParallelCounting(words, spec.threads())) {
             texts.forEach(counting::add, progress::reading);
             counting.finish();
@@ -89,7 +89,7 @@ public final class TokenizerTraining {
         }
         int learned = spec.size() - NewTokenizer.specialTokens();
         LearnedMerges merges =
-                MergeSearch.run(words, learned, spec.leastCount(), tokens -> progress.merging(tokens, learned));
+                MergeSearch.run(words, learned, spec.minFrequency(), tokens -> progress.merging(tokens, learned));
         NewTokenizer.write(spec.out(), merges.tokens(), merges.merges());
         return new Outcome(
                 words.documents(),

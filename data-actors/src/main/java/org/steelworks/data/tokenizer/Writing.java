@@ -8,7 +8,7 @@ import java.util.Map;
 /** Detects a text's dominant writing system and returns its common name. */
 final class Writing {
     /** Japanese can consist mostly of Han characters, so one kana per this many of them identifies it. */
-    private static final int LETTERS_FOR_ONE_KANA = 20;
+    private static final int MAX_HAN_PER_KANA = 20;
 
     private Writing() {}
 
@@ -19,7 +19,7 @@ final class Writing {
                 .forEach(letter -> letters.merge(UnicodeScript.of(letter), 1, Integer::sum));
         int kana = letters.getOrDefault(UnicodeScript.HIRAGANA, 0) + letters.getOrDefault(UnicodeScript.KATAKANA, 0);
         int han = letters.getOrDefault(UnicodeScript.HAN, 0);
-        if (kana > 0 && kana * LETTERS_FOR_ONE_KANA >= han && kana + han >= most(letters)) {
+        if (kana > 0 && kana * MAX_HAN_PER_KANA >= han && kana + han >= maxCount(letters)) {
             return "Japanese";
         }
         return letters.entrySet().stream()
@@ -28,7 +28,7 @@ final class Writing {
                 .orElse("no letters");
     }
 
-    private static int most(Map<UnicodeScript, Integer> letters) {
+    private static int maxCount(Map<UnicodeScript, Integer> letters) {
         return letters.values().stream().mapToInt(Integer::intValue).max().orElse(0);
     }
 

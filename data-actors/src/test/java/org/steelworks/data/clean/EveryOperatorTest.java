@@ -29,7 +29,7 @@ import org.steelworks.text.PerplexityCases;
 final class EveryOperatorTest {
     private static final int ROUNDS = 150;
 
-    private static final String PIECES = "sp_model: '" + PerplexityCases.file("unigram.model") + "'";
+    private static final String SP_MODEL = "sp_model: '" + PerplexityCases.file("unigram.model") + "'";
 
     /** Parameter sets tested in addition to the defaults. */
     private static final Map<String, List<String>> PARAMETERS = Map.ofEntries(
@@ -48,13 +48,13 @@ final class EveryOperatorTest {
             entry("remove_specific_chars_mapper", List.of("{chars_to_remove: [a, '\u4E2D', '.'], keep_pipe: true}")),
             entry("alphanumeric_filter", List.of("{tokenization: true}")),
             entry("character_repetition_filter", List.of("{rep_len: 1}", "{rep_len: 3, max_ratio: 0.1}")),
-            entry("words_num_filter", List.of("{tokenization: true, " + PIECES + "}")),
+            entry("words_num_filter", List.of("{tokenization: true, " + SP_MODEL + "}")),
             entry(
                     "word_repetition_filter",
-                    List.of("{rep_len: 1}", "{rep_len: 2, tokenization: true, " + PIECES + "}")),
+                    List.of("{rep_len: 1}", "{rep_len: 2, tokenization: true, " + SP_MODEL + "}")),
             entry(
                     "perplexity_filter",
-                    List.of("{" + PIECES + ", kenlm_model: '" + PerplexityCases.file("order4.trie.bin") + "'}")),
+                    List.of("{" + SP_MODEL + ", kenlm_model: '" + PerplexityCases.file("order4.trie.bin") + "'}")),
             entry(
                     "language_id_score_filter",
                     List.of(
@@ -112,53 +112,53 @@ final class EveryOperatorTest {
                 .equals(entry.name()));
         assertThat(entry.parameters())
                 .allSatisfy(parameter ->
-                        assertThat(parameter.meaning()).as(parameter.name()).endsWith("."));
+                        assertThat(parameter.description()).as(parameter.name()).endsWith("."));
     }
 
     @ParameterizedTest
     @MethodSource("entries")
-    void shouldSurviveRandomUnicodeAndAnswerTheSameAgain(OperatorEntry entry) {
+    void shouldBeDeterministicOnRandomUnicode(OperatorEntry entry) {
         List<Operator> operators = operators(entry);
-        AtomicReference<String> at = new AtomicReference<>();
+        AtomicReference<String> context = new AtomicReference<>();
         assertTimeoutPreemptively(
                 Duration.ofSeconds(60),
                 () -> {
                     for (int round = 0; round < ROUNDS; round++) {
                         Random random = new Random(round);
                         String text = RandomTexts.of(random, random.nextInt(round % 10 == 0 ? 3000 : 120));
-                        at.set(entry.name() + ", round " + round);
+                        context.set(entry.name() + ", round " + round);
                         for (Operator operator : operators) {
-                            check(operator, text, at.get());
+                            check(operator, text, context.get());
                         }
                     }
                 },
-                at::get);
+                context::get);
     }
 
-    private static void check(Operator operator, String text, String at) {
+    private static void check(Operator operator, String text, String context) {
         // An equal but distinct String object.
         String same = String.valueOf(text.toCharArray());
         if (operator instanceof Mapper mapper) {
             String mapped = mapper.map(text);
-            assertThat(mapper.map(same)).as(at).isEqualTo(mapped);
+            assertThat(mapper.map(same)).as(context).isEqualTo(mapped);
             if (mapped.equals(text)) {
-                assertThat(mapped).as(at).isSameAs(text);
+                assertThat(mapped).as(context).isSameAs(text);
             }
         } else if (operator instanceof Filter filter) {
-            Verdict verdict = filter.judge(text);
-            assertThat(verdict).as(at).isEqualTo(filter.judge(same)).isEqualTo(filter.look(text));
-            assertThat(verdict.value()).as(at).isEqualTo(filter.measure(text)).isNotNaN();
-            assertThat(verdict.statistic()).as(at).isEqualTo(filter.range().statistic());
-            assertThat(verdict.reason().isEmpty()).as(at).isEqualTo(verdict.keep());
+            Verdict verdict = filter.evaluate(text);
+            assertThat(verdict).as(context).isEqualTo(filter.evaluate(same)).isEqualTo(filter.evaluateUncounted(text));
+            assertThat(verdict.value()).as(context).isEqualTo(filter.measure(text)).isNotNaN();
+            assertThat(verdict.statistic()).as(context).isEqualTo(filter.range().statistic());
+            assertThat(verdict.reason().isEmpty()).as(context).isEqualTo(verdict.keep());
             if (verdict.keep()) {
                 assertThat(verdict.value())
-                        .as(at)
+                        .as(context)
                         .isBetween(filter.range().min(), filter.range().max());
             }
         } else if (operator instanceof Deduplicator deduplicator) {
             long[] signature = deduplicator.signature(text);
             assertThat(signature)
-                    .as(at)
+                    .as(context)
                     .hasSize(deduplicator.signatureLongs(signature[0]))
                     .isEqualTo(deduplicator.signature(same));
         }
@@ -166,7 +166,7 @@ final class EveryOperatorTest {
 
     @ParameterizedTest
     @MethodSource("entries")
-    void shouldChangeNothingTheSecondTimeWhereTheOriginalDoesNot(OperatorEntry entry) {
+    void shouldBeIdempotentIfDataJuicerIs(OperatorEntry entry) {
         for (Operator operator : operators(entry)) {
             if (!(operator instanceof Mapper mapper)) {
                 continue;

@@ -19,7 +19,7 @@ import org.steelworks.data.document.Document;
 /** No text, however broken, makes an operator throw or take long. */
 @Faults(53)
 final class HostileTextTest {
-    private static final String SPICES = "&;#<>\u001B[m@.:/()-_ \n\r\t\u0000\u001A\uFFFD\uD800\uDC00wWaZ0Ãâ€œÂ©ÑРвЂ";
+    private static final String SPECIAL_CHARS = "&;#<>\u001B[m@.:/()-_ \n\r\t\u0000\u001A\uFFFD\uD800\uDC00wWaZ0Ãâ€œÂ©ÑРвЂ";
 
     private final OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());
     private final OperatorRecipe text = reader.bundled("steel-text");
@@ -29,63 +29,63 @@ final class HostileTextTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void shouldSurviveRandomUnicode(long seed) {
         Random random = new Random(seed);
-        AtomicReference<String> at = new AtomicReference<>();
+        AtomicReference<String> context = new AtomicReference<>();
         assertTimeoutPreemptively(
                 Duration.ofSeconds(30),
                 () -> {
                     for (int round = 0; round < 400; round++) {
-                        String given = randomText(random, random.nextInt(200));
+                        String input = randomText(random, random.nextInt(200));
                         for (Operator operator : Stream.of(text, corrected)
                                 .flatMap(recipe -> recipe.operators().stream())
                                 .toList()) {
-                            at.set(operator.name() + ", seed " + seed + ", round " + round);
-                            assertThatCode(() -> apply(operator, given))
-                                    .as(at.get())
+                            context.set(operator.name() + ", seed " + seed + ", round " + round);
+                            assertThatCode(() -> apply(operator, input))
+                                    .as(context.get())
                                     .doesNotThrowAnyException();
                         }
                     }
                 },
-                at::get);
+                context::get);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13})
     void shouldHandleLongRandomTextsInTime(long seed) {
-        String given = randomText(new Random(seed), 300_000);
+        String input = randomText(new Random(seed), 300_000);
         // Milliseconds when linear; anything quadratic takes minutes.
         for (OperatorRecipe recipe : List.of(text, corrected)) {
             assertTimeoutPreemptively(
-                    Duration.ofSeconds(20), () -> recipe.run(new Document("x", 0, given)), "seed " + seed);
+                    Duration.ofSeconds(20), () -> recipe.run(new Document("x", 0, input)), "seed " + seed);
         }
     }
 
     @ParameterizedTest
     @ValueSource(longs = {21, 22})
-    void shouldChangeNothingTheSecondTimeWhereTheOriginalDoesNot(long seed) {
+    void shouldBeIdempotentIfDataJuicerIs(long seed) {
         Random random = new Random(seed);
         Mapper punctuation = (Mapper) Cases.operator("punctuation_normalization_mapper", "");
         Mapper repair = (Mapper) Cases.operator("fix_unicode_mapper", "");
         for (int round = 0; round < 400; round++) {
-            String given = randomText(random, random.nextInt(60));
-            String once = punctuation.map(given);
+            String input = randomText(random, random.nextInt(60));
+            String once = punctuation.map(input);
             assertThat(punctuation.map(once))
                     .as("seed %d round %d", seed, round)
                     .isSameAs(once);
             // One line without carriage returns is repaired until it is stable.
-            String line = repair.map(given.replaceAll("[\r\n\u2028\u2029<]", ""));
+            String line = repair.map(input.replaceAll("[\r\n\u2028\u2029<]", ""));
             if (line.indexOf('\n') < 0 && line.indexOf('<') < 0) {
                 assertThat(repair.map(line)).as("seed %d round %d", seed, round).isSameAs(line);
             }
         }
     }
 
-    private static Object apply(Operator operator, String given) {
+    private static Object apply(Operator operator, String input) {
         if (operator instanceof Mapper mapper) {
-            return mapper.map(given);
+            return mapper.map(input);
         }
         return operator instanceof Deduplicator deduplicator
-                ? deduplicator.signature(given)
-                : ((Filter) operator).judge(given);
+                ? deduplicator.signature(input)
+                : ((Filter) operator).evaluate(input);
     }
 
     private static String randomText(Random random, int length) {
@@ -101,7 +101,7 @@ final class HostileTextTest {
         StringBuilder out = new StringBuilder(length);
         for (int i = 0; i < length; i++) {
             if (random.nextInt(3) == 0) {
-                out.append(SPICES.charAt(random.nextInt(SPICES.length())));
+                out.append(SPECIAL_CHARS.charAt(random.nextInt(SPECIAL_CHARS.length())));
             } else {
                 int[] block = blocks.get(random.nextInt(blocks.size()));
                 out.appendCodePoint(block[0] + random.nextInt(block[1] - block[0]));

@@ -31,16 +31,16 @@ final class InventedCasesTest {
     void shouldRewriteAsDataJuicer(String name) {
         Mapper mapper = (Mapper) Cases.operator(name, name.startsWith("chinese") ? "{mode: t2s}" : "{}");
         int changed = 0;
-        for (JsonNode given : CASES) {
-            String text = given.get("text").asText();
-            JsonNode expected = given.get("expected").get(name);
+        for (JsonNode testCase : CASES) {
+            String text = testCase.get("text").asText();
+            JsonNode expected = testCase.get("expected").get(name);
             changed += expected == null ? 0 : 1;
             String mapped = mapper.map(text);
             assertThat(mapped)
-                    .as("%s of %s", name, given.get("source"))
+                    .as("%s of %s", name, testCase.get("source"))
                     .isEqualTo(expected == null ? text : expected.asText());
             if (expected == null) {
-                assertThat(mapped).as("%s of %s", name, given.get("source")).isSameAs(text);
+                assertThat(mapped).as("%s of %s", name, testCase.get("source")).isSameAs(text);
             }
         }
         assertThat(changed).isPositive();
@@ -55,18 +55,18 @@ final class InventedCasesTest {
                 "character_repetition_filter | {min_ratio: 0.0, max_ratio: 0.4} | keep_text",
                 "character_repetition_filter | {max_ratio: 0.36} | keep_code",
             })
-    void shouldJudgeAsDataJuicer(String name, String parameters, String keep) {
+    void shouldFilterLikeDataJuicer(String name, String parameters, String keep) {
         Filter filter = (Filter) Cases.operator(name, parameters);
         int judged = 0;
-        for (JsonNode given : CASES) {
-            JsonNode expected = given.get("expected").get(name);
+        for (JsonNode testCase : CASES) {
+            JsonNode expected = testCase.get("expected").get(name);
             if (expected.has(keep)) {
-                Verdict verdict = filter.judge(given.get("text").asText());
+                Verdict verdict = filter.evaluate(testCase.get("text").asText());
                 double value = expected.get("value").asDouble();
                 // Both sides divide two whole numbers once, so only the printing of doubles may differ.
-                assertThat(verdict.value()).as(given.get("source").asText()).isCloseTo(value, within(1e-9 * value));
+                assertThat(verdict.value()).as(testCase.get("source").asText()).isCloseTo(value, within(1e-9 * value));
                 assertThat(verdict.keep())
-                        .as(given.get("source").asText())
+                        .as(testCase.get("source").asText())
                         .isEqualTo(expected.get(keep).asBoolean());
                 judged++;
             }
@@ -75,7 +75,7 @@ final class InventedCasesTest {
     }
 
     @Test
-    void shouldAgreeWithTheOriginalLibrariesOnRandomTexts() {
+    void shouldMatchTheReferenceLibrariesOnRandomTexts() {
         // Made by ftfy 6.3.1, OpenCC 1.1.9, Python's regex module with Data-Juicer's patterns, and counting n-grams.
         Map<String, Operator> operators = Map.of(
                 "fix_unicode_mapper", Cases.operator("fix_unicode_mapper", ""),
@@ -83,16 +83,16 @@ final class InventedCasesTest {
                 "clean_email_mapper", Cases.operator("clean_email_mapper", ""),
                 "chinese_convert_mapper", Cases.operator("chinese_convert_mapper", "{mode: t2s}"),
                 "character_repetition_filter", Cases.operator("character_repetition_filter", ""));
-        for (JsonNode given : Cases.resource("/clean/random-cases.jsonl")) {
-            Operator operator = operators.get(given.get("op").asText());
-            String text = given.get("text").asText();
+        for (JsonNode testCase : Cases.resource("/clean/random-cases.jsonl")) {
+            Operator operator = operators.get(testCase.get("op").asText());
+            String text = testCase.get("text").asText();
             if (operator instanceof Mapper mapper) {
                 assertThat(mapper.map(text))
-                        .as("%s", given)
-                        .isEqualTo(given.get("out").asText());
+                        .as("%s", testCase)
+                        .isEqualTo(testCase.get("out").asText());
             } else {
-                double value = ((Filter) operator).judge(text).value();
-                assertThat(value).as("%s", given).isEqualTo(given.get("out").asDouble());
+                double value = ((Filter) operator).evaluate(text).value();
+                assertThat(value).as("%s", testCase).isEqualTo(testCase.get("out").asDouble());
             }
         }
     }
@@ -102,9 +102,9 @@ final class InventedCasesTest {
     void shouldRunAWholeRecipeAsItsOperatorsOneByOne(String recipeName) {
         OperatorRecipe recipe = new OperatorRecipeReader(OperatorRegistry.standard()).bundled(recipeName);
         int kept = 0;
-        for (JsonNode given : CASES) {
-            String source = given.get("source").asText();
-            Document document = new Document(source, 7, given.get("text").asText());
+        for (JsonNode testCase : CASES) {
+            String source = testCase.get("source").asText();
+            Document document = new Document(source, 7, testCase.get("text").asText());
             OperatorRecipe.Outcome outcome = recipe.run(document);
             assertThat(outcome.document().source()).isEqualTo(source);
             assertThat(outcome.document().index()).isEqualTo(7);

@@ -33,14 +33,14 @@ final class OperatorGrowthTest {
      * The limit on the growth exponent between lengths n and 4n. It allows for n log n and cache effects. Quadratic
      * growth gives 2.
      */
-    private static final double STEEPEST = 1.5;
+    private static final double MAX_EXPONENT = 1.5;
 
     private static final int TRIES = 4;
 
     /** Measurements this long are not dominated by timing noise. */
-    private static final long CERTAIN_NS = 200_000_000;
+    private static final long RELIABLE_NS = 200_000_000;
 
-    private static final int WARMING = 16;
+    private static final int WARMUP_RUNS = 16;
 
     /** Each operator is tested on every Nth fragment and on a mix of all. Set this to 1 to test every fragment. */
     private static final int STRIDE = Integer.getInteger("steel.growth.stride", 6);
@@ -259,20 +259,20 @@ final class OperatorGrowthTest {
     void shouldTakeTimeInProportionToTheText(String name, Operator operator) {
         for (int i = Math.floorMod(name.hashCode(), STRIDE); i < FRAGMENTS.size(); i += STRIDE) {
             String fragment = FRAGMENTS.get(i);
-            shouldGrowLinearly(name + " of " + fragment, operator, length -> repeated(fragment, length));
+            assertLinearGrowth(name + " of " + fragment, operator, length -> repeated(fragment, length));
         }
     }
 
     @ParameterizedTest
     @MethodSource("operators")
     void shouldTakeTimeInProportionToAChangingText(String name, Operator operator) {
-        shouldGrowLinearly(name + " of different words", operator, OperatorGrowthTest::differentWords);
-        shouldGrowLinearly(name + " of different macros", operator, OperatorGrowthTest::differentMacros);
-        shouldGrowLinearly(name + " of different tags", operator, OperatorGrowthTest::differentTags);
-        shouldGrowLinearly(name + " of fragments", operator, OperatorGrowthTest::fragments);
-        shouldGrowLinearly(name + " of a deep nest", operator, n -> "<div>".repeat(n / 11) + "</div>".repeat(n / 11));
-        shouldGrowLinearly(name + " of brackets", operator, n -> "ab:c" + "(".repeat(n / 2) + ")".repeat(n / 2));
-        shouldGrowLinearly(name + " of one long line", operator, n -> "x".repeat(n) + "\n");
+        assertLinearGrowth(name + " of different words", operator, OperatorGrowthTest::differentWords);
+        assertLinearGrowth(name + " of different macros", operator, OperatorGrowthTest::differentMacros);
+        assertLinearGrowth(name + " of different tags", operator, OperatorGrowthTest::differentTags);
+        assertLinearGrowth(name + " of fragments", operator, OperatorGrowthTest::fragments);
+        assertLinearGrowth(name + " of a deep nest", operator, n -> "<div>".repeat(n / 11) + "</div>".repeat(n / 11));
+        assertLinearGrowth(name + " of brackets", operator, n -> "ab:c" + "(".repeat(n / 2) + ")".repeat(n / 2));
+        assertLinearGrowth(name + " of one long line", operator, n -> "x".repeat(n) + "\n");
     }
 
     private static String repeated(String fragment, int length) {
@@ -317,7 +317,7 @@ final class OperatorGrowthTest {
     }
 
     @Test
-    void shouldSeeAQuadraticStep() {
+    void shouldDetectAQuadraticOperator() {
         Operator quadratic = new Mapper() {
             @Override
             public String name() {
@@ -335,11 +335,11 @@ final class OperatorGrowthTest {
         };
         // JIT compilation can be late on a busy machine, which would make the shorter text look slow.
         String shorter = "a".repeat(FIRST_LENGTH >> 2);
-        long warmUntilNs = CLOCK.getCurrentThreadCpuTime() + CERTAIN_NS * 5;
+        long warmUntilNs = CLOCK.getCurrentThreadCpuTime() + RELIABLE_NS * 5;
         while (CLOCK.getCurrentThreadCpuTime() < warmUntilNs) {
             apply(quadratic, shorter);
         }
-        assertThat(steepness(quadratic, length -> "a".repeat(length))).isGreaterThan(STEEPEST);
+        assertThat(growthExponent(quadratic, length -> "a".repeat(length))).isGreaterThan(MAX_EXPONENT);
     }
 
     /** Generates a text of approximately the given length. */
@@ -347,37 +347,37 @@ final class OperatorGrowthTest {
         String of(int length);
     }
 
-    private static void shouldGrowLinearly(String what, Operator operator, Text text) {
-        assertThat(steepness(operator, text)).as(what).isLessThan(STEEPEST);
+    private static void assertLinearGrowth(String description, Operator operator, Text text) {
+        assertThat(growthExponent(operator, text)).as(description).isLessThan(MAX_EXPONENT);
     }
 
     /**
      * Estimates the growth exponent from the best of several timings, or returns 0 if the operator is fast on a long
      * text. A high exponent from short timings may be noise, so it is measured again on longer texts.
      */
-    private static double steepness(Operator operator, Text text) {
+    private static double growthExponent(Operator operator, Text text) {
         if (nanos(operator, text.of(FIRST_LENGTH)) < QUICK_NS) {
             return 0;
         }
-        double steepness = Double.MAX_VALUE;
+        double growthExponent = Double.MAX_VALUE;
         long longerNs = 0;
-        for (int length = FIRST_LENGTH; steepness >= STEEPEST && longerNs < CERTAIN_NS; length *= 4) {
+        for (int length = FIRST_LENGTH; growthExponent >= MAX_EXPONENT && longerNs < RELIABLE_NS; length *= 4) {
             String shorter = text.of(length >> 2);
             String longer = text.of(length);
             // Warm up, so that both timings use JIT-compiled code.
-            for (int i = 0; length == FIRST_LENGTH && i < WARMING; i++) {
+            for (int i = 0; length == FIRST_LENGTH && i < WARMUP_RUNS; i++) {
                 apply(operator, shorter);
             }
             long shorterNs = Long.MAX_VALUE;
             longerNs = Long.MAX_VALUE;
-            steepness = Double.MAX_VALUE;
-            for (int attempt = 0; attempt < TRIES && steepness >= STEEPEST; attempt++) {
+            growthExponent = Double.MAX_VALUE;
+            for (int attempt = 0; attempt < TRIES && growthExponent >= MAX_EXPONENT; attempt++) {
                 shorterNs = Math.min(shorterNs, Math.min(nanos(operator, shorter), nanos(operator, shorter)));
                 longerNs = Math.min(longerNs, Math.min(nanos(operator, longer), nanos(operator, longer)));
-                steepness = Math.log((double) longerNs / shorterNs) / Math.log(4);
+                growthExponent = Math.log((double) longerNs / shorterNs) / Math.log(4);
             }
         }
-        return steepness;
+        return growthExponent;
     }
 
     private static long nanos(Operator operator, String text) {
@@ -386,12 +386,12 @@ final class OperatorGrowthTest {
         return Math.max(1, CLOCK.getCurrentThreadCpuTime() - beforeNs);
     }
 
-    private static Object apply(Operator operator, String given) {
+    private static Object apply(Operator operator, String input) {
         if (operator instanceof Mapper mapper) {
-            return mapper.map(given);
+            return mapper.map(input);
         }
         return operator instanceof Deduplicator deduplicator
-                ? deduplicator.signature(given)
-                : ((Filter) operator).judge(given);
+                ? deduplicator.signature(input)
+                : ((Filter) operator).evaluate(input);
     }
 }

@@ -77,7 +77,7 @@ final class OperatorParityTest {
                 String text = line.get("changed").asBoolean() ? line.get("text").asText() : texts.get(id);
                 assertThat(mapper.map(texts.get(id))).as(id).isEqualTo(text);
             } else {
-                Verdict verdict = ((Filter) operator).judge(texts.get(id));
+                Verdict verdict = ((Filter) operator).evaluate(texts.get(id));
                 double value = line.get("stats").get(verdict.statistic()).asDouble();
                 // The relative bound covers the printing of doubles; both sides divide two whole numbers once.
                 assertThat(verdict.value()).as(id).isCloseTo(value, within(1e-9 * value));
@@ -99,7 +99,7 @@ final class OperatorParityTest {
 
         for (JsonNode line : Cases.file(folder.resolve("chain_toy_ppl.jsonl"))) {
             String id = line.get("id").asText();
-            Verdict verdict = filter.judge(mapped.get(id));
+            Verdict verdict = filter.evaluate(mapped.get(id));
             boolean dropped = false;
             for (JsonNode by : line.get("dropped_by")) {
                 dropped |= by.asText().equals(filter.name());
@@ -143,21 +143,21 @@ final class OperatorParityTest {
         "character_repetition_filter, 1",
         "text_length_filter, 1",
     })
-    void shouldPassDataJuicersOwnTests(String name, int leastCases) {
+    void shouldPassDataJuicersOwnTests(String name, int minCases) {
         JsonNode file = Cases.json(goldens.resolve("dj_unit_tests/test_" + name + ".json"));
         int passed = 0;
-        for (JsonNode given : file.get("cases")) {
-            JsonNode arguments = given.get("op_args");
+        for (JsonNode testCase : file.get("cases")) {
+            JsonNode arguments = testCase.get("op_args");
             String mode = arguments.path("mode").asText("t2s");
             // The Chinese cases need a user-supplied tokenizer model, so they are skipped.
-            boolean modelled = arguments.path("lang").asText().equals("zh");
-            if (mode.equals("t2s") && !modelled) {
+            boolean needsModel = arguments.path("lang").asText().equals("zh");
+            if (mode.equals("t2s") && !needsModel) {
                 Operator operator = Cases.operator(name, parameters(name, arguments));
-                check(operator, given);
+                check(operator, testCase);
                 passed++;
             }
         }
-        assertThat(passed).isGreaterThanOrEqualTo(leastCases);
+        assertThat(passed).isGreaterThanOrEqualTo(minCases);
     }
 
     @Test
@@ -189,22 +189,22 @@ final class OperatorParityTest {
         return "{" + String.join(", ", parameters) + "}";
     }
 
-    private static void check(Operator operator, JsonNode given) {
+    private static void check(Operator operator, JsonNode testCase) {
         if (operator instanceof Mapper mapper) {
-            for (JsonNode sample : given.get("samples")) {
+            for (JsonNode sample : testCase.get("samples")) {
                 assertThat(mapper.map(sample.get("text").asText()))
                         .isEqualTo(sample.get("target").asText());
             }
         } else {
             List<String> kept = new ArrayList<>();
-            for (JsonNode input : given.get("input")) {
+            for (JsonNode input : testCase.get("input")) {
                 String text = input.get("text").asText();
-                if (((Filter) operator).judge(text).keep()) {
+                if (((Filter) operator).evaluate(text).keep()) {
                     kept.add(text);
                 }
             }
             List<String> expected = new ArrayList<>();
-            given.get("expected").forEach(n -> expected.add(n.get("text").asText()));
+            testCase.get("expected").forEach(n -> expected.add(n.get("text").asText()));
             assertThat(kept).isEqualTo(expected);
         }
     }

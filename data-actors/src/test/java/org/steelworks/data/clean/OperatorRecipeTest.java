@@ -33,7 +33,7 @@ final class OperatorRecipeTest {
     }
 
     @Test
-    void shouldHandBackTheSameDocumentWhenNothingChanges() {
+    void shouldReturnTheSameDocumentWhenNothingChanges() {
         Document document = new Document("a.jsonl", 3, "unchanged");
 
         assertThat(recipe.run(document).document()).isSameAs(document);
@@ -51,7 +51,7 @@ final class OperatorRecipeTest {
     }
 
     @Test
-    void shouldNotRunFiltersBehindTheDrop() {
+    void shouldSkipFiltersAfterADrop() {
         OperatorRecipe.Outcome outcome = recipe.run(new Document("a.jsonl", 5, "a".repeat(100)));
 
         assertThat(((OperatorRecipe.Dropped) outcome).operator()).isEqualTo("character_repetition_filter");

@@ -23,15 +23,15 @@ final class OperatorVectorsTest {
 
     @ParameterizedTest
     @MethodSource("vectors")
-    void shouldRewriteOrMeasureAsDataJuicer(JsonNode given) {
+    void shouldRewriteOrMeasureAsDataJuicer(JsonNode testCase) {
         Operator operator =
-                Cases.operator(given.get("op").asText(), given.get("parameters").asText());
-        String text = given.get("text").asText();
+                Cases.operator(testCase.get("op").asText(), testCase.get("parameters").asText());
+        String text = testCase.get("text").asText();
         if (operator instanceof Mapper mapper) {
-            assertThat(mapper.map(text)).isEqualTo(given.get("expected").asText());
+            assertThat(mapper.map(text)).isEqualTo(testCase.get("expected").asText());
         } else {
-            assertThat(((Filter) operator).judge(text).value())
-                    .isEqualTo(given.get("expected").asDouble());
+            assertThat(((Filter) operator).evaluate(text).value())
+                    .isEqualTo(testCase.get("expected").asDouble());
         }
     }
 
@@ -77,10 +77,10 @@ final class OperatorVectorsTest {
                 "document_minhash_deduplicator | {tokenizer_model: nowhere} | no file",
                 "document_minhash_deduplicator | {num_bands: 20, num_rows_per_band: 20} | must be from 1 to",
             })
-    void shouldRefuseWhatItCannotDo(String name, String parameters, String told) {
+    void shouldRejectUnsupportedParameters(String name, String parameters, String expectedMessage) {
         assertThatThrownBy(() -> Cases.operator(name, parameters))
                 .isInstanceOf(OperatorRecipeException.class)
                 .hasMessageContaining(name)
-                .hasMessageContaining(told);
+                .hasMessageContaining(expectedMessage);
     }
 }

@@ -52,7 +52,7 @@ final class OwnTextTest {
                 "Ingredients:flour and water and salt\nTime:half an hour until it is brown",
                 "I said \u201Cwait\u201D \u2013 and he didn\u2019t listen to any of it \u2026",
             })
-    void shouldKeepWhatPeopleWrite(String text) {
+    void shouldPreserveOrdinaryProse(String text) {
         assertThat(cleaned(text)).isEqualTo(text);
     }
 
@@ -72,7 +72,7 @@ final class OwnTextTest {
                 "The mill stands by the river in the valley. Five men work there. The mill stands by the river in the valley. | The mill stands by the river in the valley. Five men work there.",
                 "长江发源于青藏高原并流经十一个省级行政区最后注入东海。它很长。长江发源于青藏高原并流经十一个省级行政区最后注入东海。 | 长江发源于青藏高原并流经十一个省级行政区最后注入东海。它很长。",
             })
-    void shouldTakeOutWhatIsNoText(String text, String expected) {
+    void shouldRemoveMarkupAddressesAndRepeats(String text, String expected) {
         assertThat(cleaned(text)).isEqualTo(expected);
     }
 
@@ -132,7 +132,7 @@ final class OwnTextTest {
                 .mapToObj(i -> "w" + Integer.toString(i, 26).replaceAll("\\d", "x$0x") + "w")
                 .collect(Collectors.joining(" "));
         assertThat(cleaned(book)).hasSizeGreaterThan(100_000).isEqualTo(book);
-        assertThat(recipe.longestDocument()).isEqualTo(100_000);
+        assertThat(recipe.maxDocumentChars()).isEqualTo(100_000);
     }
 
     static Stream<String> junk() {

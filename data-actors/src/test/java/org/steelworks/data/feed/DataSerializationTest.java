@@ -102,7 +102,7 @@ class DataSerializationTest {
     }
 
     @Test
-    void shouldBringMessagesBack() {
+    void shouldRoundTripMessages() {
         messages().forEach(message -> kit.serializationTestKit().verifySerialization(message, true));
     }
 

@@ -56,7 +56,7 @@ class FeedAgentTest {
     @TempDir
     private Path folder;
 
-    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<AutoCloseable> resources = new ArrayList<>();
     private final Queue<String> failures = new ConcurrentLinkedQueue<>();
     private AeronSettings settings;
     private MediaDriverOwner driver;
@@ -64,27 +64,27 @@ class FeedAgentTest {
 
     @AfterEach
     void closeAll() throws Exception {
-        for (int i = open.size() - 1; i >= 0; i--) {
-            open.get(i).close();
+        for (int i = resources.size() - 1; i >= 0; i--) {
+            resources.get(i).close();
         }
     }
 
     private final Map<RunShards, BlockSource> sources = new IdentityHashMap<>();
 
-    private <T extends AutoCloseable> T keep(T opened) {
-        open.add(opened);
+    private <T extends AutoCloseable> T closeLater(T opened) {
+        resources.add(opened);
         return opened;
     }
 
     private void start(FeedLimits limits, String... keys) throws IOException {
         settings = FeedStation.settings(Files.createDirectories(folder.resolve("aeron")), keys);
-        driver = keep(MediaDriverOwner.start(settings, "node-1", 1));
-        agent = keep(FeedAgent.start(
+        driver = closeLater(MediaDriverOwner.start(settings, "node-1", 1));
+        agent = closeLater(FeedAgent.start(
                 sink -> FeedStation.plane(settings, driver.driverFolder(), 1, sink), settings.idleStrategy(), limits));
     }
 
     private FeedStation station(int slot) {
-        return keep(new FeedStation(slot, settings, driver.driverFolder()));
+        return closeLater(new FeedStation(slot, settings, driver.driverFolder()));
     }
 
     /** Creates two shards that each hold half of the samples. */
@@ -94,7 +94,7 @@ class FeedAgentTest {
         TokenType small = half <= 1 << 16 ? TokenType.UINT16 : TokenType.INT32;
         ShardFiles.counting(data.resolve("a.bin"), small, 0, half);
         ShardFiles.counting(data.resolve("b.bin"), TokenType.INT32, half, samples * block - half);
-        return keep(RunShards.open(
+        return closeLater(RunShards.open(
                 new ShardRequest(
                         run,
                         List.of(new DataSpec.ShardSource(data.toString(), 1)),
@@ -150,7 +150,7 @@ class FeedAgentTest {
                     if (System.nanoTime() - nextNs[0] >= 0) {
                         for (long step = first; step < end; step++) {
                             if (!has(station, generation, leaves, step, step + 1)) {
-                                station.ask(RUN, generation, sender, leaves, step, step + 1);
+                                station.request(RUN, generation, sender, leaves, step, step + 1);
                             }
                         }
                         nextNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100);
@@ -210,23 +210,23 @@ class FeedAgentTest {
         serve(shards(second, new FeedPlan(4, 1, 1), 3, 8), 7, worker);
 
         fetch(worker, 1, 0, new LeafRange(0, 4), 1, 2);
-        assertThat(worker.ask(second, 7, 0, new LeafRange(3, 4), 2, 3)).isTrue();
+        assertThat(worker.request(second, 7, 0, new LeafRange(3, 4), 2, 3)).isTrue();
         FeedStation.await("the second run", () -> worker.tokens(second, 7, 2, 3) != null, worker);
         assertThat(worker.tokens(second, 7, 2, 3)).isEqualTo(counting(21, 3));
 
         assertThat(agent.stopServing(second).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
         worker.arrivals().clear();
-        worker.ask(second, 7, 0, new LeafRange(0, 4), 1, 2);
+        worker.request(second, 7, 0, new LeafRange(0, 4), 1, 2);
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
         worker.arrivals().clear();
-        worker.ask(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
+        worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
         FeedStation.await("the first run alone", () -> !worker.arrivals().isEmpty(), worker);
         assertThat(worker.arrivals()).allMatch(key -> key.runTag() == RUN.tag());
         assertThat(agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN)).isEqualTo(1);
     }
 
     @Test
-    void shouldNotServeAnOlderGenerationOrAStranger() throws IOException {
+    void shouldNotServeAnOlderGenerationOrANonMember() throws IOException {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK, 8);
         FeedStation one = station(0);
@@ -239,9 +239,9 @@ class FeedAgentTest {
 
         long asked = agent.counters().get(Counter.ASKED);
         one.arrivals().clear();
-        assertThat(one.ask(RUN, 1, 0, new LeafRange(0, 4), 1, 2)).isTrue();
-        assertThat(one.ask(RUN, 2, 1, new LeafRange(0, 4), 1, 2)).isTrue();
-        assertThat(one.ask(RUN, 3, 0, new LeafRange(0, 4), 1, 2)).isTrue();
+        assertThat(one.request(RUN, 1, 0, new LeafRange(0, 4), 1, 2)).isTrue();
+        assertThat(one.request(RUN, 2, 1, new LeafRange(0, 4), 1, 2)).isTrue();
+        assertThat(one.request(RUN, 3, 0, new LeafRange(0, 4), 1, 2)).isTrue();
         FeedStation.await(
                 "three refusals",
                 () -> agent.dataPlaneCounters().refused(FrameRefusal.STALE) == 1
@@ -264,8 +264,8 @@ class FeedAgentTest {
         fetch(slow, 1, 0, new LeafRange(0, 1), 1, 2);
 
         slow.arrivals().clear();
-        assertThat(slow.ask(RUN, 1, 0, new LeafRange(0, 64), 2, 3)).isTrue();
-        assertThat(slow.ask(RUN, 1, 0, new LeafRange(0, 64), 3, 4)).isTrue();
+        assertThat(slow.request(RUN, 1, 0, new LeafRange(0, 64), 2, 3)).isTrue();
+        assertThat(slow.request(RUN, 1, 0, new LeafRange(0, 64), 3, 4)).isTrue();
         fetch(quick, 1, 1, new LeafRange(0, 64), 1, 3);
         for (int leaf = 0; leaf < 64; leaf++) {
             assertThat(quick.tokens(RUN, 1, 2, leaf)).isEqualTo(counting((64 + leaf) * block, block));
@@ -292,9 +292,9 @@ class FeedAgentTest {
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
 
         worker.arrivals().clear();
-        worker.ask(RUN, 1, 0, new LeafRange(0, 5), 1, 2);
-        worker.ask(RUN, 1, 0, new LeafRange(0, 1), 0, 2);
-        worker.ask(RUN, 1, 0, new LeafRange(2, 2), 1, Long.MAX_VALUE);
+        worker.request(RUN, 1, 0, new LeafRange(0, 5), 1, 2);
+        worker.request(RUN, 1, 0, new LeafRange(0, 1), 0, 2);
+        worker.request(RUN, 1, 0, new LeafRange(2, 2), 1, Long.MAX_VALUE);
         fetch(worker, 1, 0, new LeafRange(0, 1), 5, 6);
 
         assertThat(agent.counters().get(Counter.SENSELESS)).isEqualTo(2);
@@ -317,7 +317,7 @@ class FeedAgentTest {
                 "the report",
                 () -> {
                     if (System.nanoTime() - nextNs[0] >= 0) {
-                        worker.ask(RUN, 1, 0, new LeafRange(0, 4), 2, 3);
+                        worker.request(RUN, 1, 0, new LeafRange(0, 4), 2, 3);
                         nextNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100);
                     }
                     return !failures.isEmpty();
@@ -326,7 +326,7 @@ class FeedAgentTest {
         assertThat(failures).singleElement().asString().contains("b.bin").contains("was changed while it was in use");
 
         worker.arrivals().clear();
-        worker.ask(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
+        worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
         FeedStation.await(
                 "a refused request", () -> agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN) > 0, worker);
         serve(shards, 2, worker);
@@ -344,7 +344,7 @@ class FeedAgentTest {
             serve(shards, round, worker);
             fetch(worker, round, 0, new LeafRange(0, 1), 1, 2);
             for (int i = 0; i < 50; i++) {
-                worker.ask(RUN, round, 0, new LeafRange(0, 4), 10L * i + 1, 10L * i + 11);
+                worker.request(RUN, round, 0, new LeafRange(0, 4), 10L * i + 1, 10L * i + 11);
             }
             assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
             shards.close();
@@ -366,7 +366,7 @@ class FeedAgentTest {
     }
 
     @Test
-    void shouldReportTheLossOfTheDriverToRunsOfThenAndLater() throws IOException {
+    void shouldReportDriverLossToCurrentAndFutureRuns() throws IOException {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK, 8);
         FeedStation worker = station(0);
@@ -374,8 +374,8 @@ class FeedAgentTest {
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
         worker.close();
         driver.close();
-        open.remove(driver);
-        open.remove(worker);
+        resources.remove(driver);
+        resources.remove(worker);
 
         await().atMost(30, TimeUnit.SECONDS).until(() -> !failures.isEmpty());
         assertThat(failures)

@@ -41,7 +41,7 @@ class FeedMoveTest {
     private static final RunId RUN = new RunId("run-1");
     private static final FeedPlan PLAN = new FeedPlan(4, 1, 2);
     private static final int BLOCK = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     private Path folder;
@@ -70,7 +70,7 @@ class FeedMoveTest {
 
         ShardSupervisor.Answer open(String data) {
             supervisor.tell(new ShardSupervisor.Open(request(data), answers.ref()));
-            return answers.receiveMessage(PATIENCE);
+            return answers.receiveMessage(TIMEOUT);
         }
 
         void serve(long generation, DataLedger ledger) {
@@ -147,7 +147,7 @@ class FeedMoveTest {
         FeedStation.await(
                 "step " + step,
                 () -> {
-                    worker.ask(RUN, generation, 0, new LeafRange(0, PLAN.leaves()), step, step + 1);
+                    worker.request(RUN, generation, 0, new LeafRange(0, PLAN.leaves()), step, step + 1);
                     return worker.tokens(RUN, generation, step, 0) != null
                             && worker.tokens(RUN, generation, step, 1) != null;
                 },
@@ -155,7 +155,7 @@ class FeedMoveTest {
     }
 
     @Test
-    void shouldGoOnWithTheSameSamplesOnAnotherMachine() throws IOException {
+    void shouldResumeWithTheSameSamplesOnAnotherMachine() throws IOException {
         DataLedger ledger = grown();
         List<Integer> first = new ArrayList<>();
         try (Machine lost = new Machine("machine-1")) {
@@ -186,8 +186,8 @@ class FeedMoveTest {
                 .as("a pass over all 32 blocks")
                 .doesNotHaveDuplicates()
                 .hasSize(32);
-        try (RunShards calm = RunShards.open(request("shared"), ShardCopies.NONE)) {
-            BlockSource source = calm.source(ledger);
+        try (RunShards reference = RunShards.open(request("shared"), ShardCopies.NONE)) {
+            BlockSource source = reference.source(ledger);
             List<Integer> undisturbed = new ArrayList<>();
             int[] ids = new int[BLOCK];
             SampleRange all = new SampleRange(0, 32);

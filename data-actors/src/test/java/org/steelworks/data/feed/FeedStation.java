@@ -86,7 +86,7 @@ final class FeedStation implements ChunkSink, AutoCloseable {
     }
 
     /** Sends one request. Returns false if the stream to the feed does not accept it. */
-    boolean ask(RunId run, long generation, int sender, LeafRange leaves, long firstStep, long endStep) {
+    boolean request(RunId run, long generation, int sender, LeafRange leaves, long firstStep, long endStep) {
         ByteBuffer bytes = new CreditFrame(leaves, firstStep, endStep).encode();
         FrameKey key = FrameKey.credit(run.tag(), generation, firstStep, sender, requests++);
         return plane.send(FEED, key, bytes, 0, bytes.capacity(), SendListener.NONE) == SendResult.SENT;
@@ -103,7 +103,7 @@ final class FeedStation implements ChunkSink, AutoCloseable {
     }
 
     /** Polls the workers on this thread until the condition holds. */
-    static void await(String what, BooleanSupplier condition, FeedStation... stations) {
+    static void await(String description, BooleanSupplier condition, FeedStation... stations) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         IdleStrategy idle = new org.agrona.concurrent.BackoffIdleStrategy(1, 1, 1_000, 100_000);
         while (!condition.getAsBoolean()) {
@@ -112,7 +112,7 @@ final class FeedStation implements ChunkSink, AutoCloseable {
                 done += station.plane.doWork();
             }
             if (System.nanoTime() - deadlineNs > 0) {
-                throw new AssertionError("not within 30 s: " + what);
+                throw new AssertionError("not within 30 s: " + description);
             }
             idle.idle(done);
         }

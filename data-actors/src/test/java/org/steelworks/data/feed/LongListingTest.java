@@ -63,7 +63,7 @@ class LongListingTest {
     }
 
     @Test
-    void shouldTellTheShardsOfTheLongestRun(Random random) {
+    void shouldDeliverTheLargestShardListing(Random random) {
         List<ListedShard> shards = new ArrayList<>();
         byte[] hash = new byte[32];
         String folder = "a-folder-with-a-long-name/".repeat(3);

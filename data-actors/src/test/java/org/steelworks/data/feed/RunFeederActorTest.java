@@ -47,7 +47,7 @@ class RunFeederActorTest {
     private static final FeedPlan PLAN = new FeedPlan(4, 1, 2);
     private static final int BLOCK = 3;
     private static final int STEPS = 5;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     private Path folder;
@@ -66,7 +66,7 @@ class RunFeederActorTest {
         private final FeedAgent agent;
         private final ActorRef<FeedHost.Command> host;
 
-        Node(String name, boolean forAll) throws IOException {
+        Node(String name, boolean register) throws IOException {
             this.name = name;
             driver = MediaDriverOwner.start(settings, name, 1);
             agent = FeedAgent.start(
@@ -74,9 +74,9 @@ class RunFeederActorTest {
                     settings.idleStrategy(),
                     FeedLimits.STANDARD);
             ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), copy())));
-            host = kit.spawn(FeedHost.create(agent, copies, name, forAll));
+            host = kit.spawn(FeedHost.create(agent, copies, name, register));
             nodes.add(this);
-            if (forAll) {
+            if (register) {
                 awaitListed(host);
             }
         }
@@ -96,7 +96,7 @@ class RunFeederActorTest {
         }
 
         void lose() {
-            kit.stop(host, PATIENCE);
+            kit.stop(host, TIMEOUT);
         }
 
         @Override
@@ -115,7 +115,7 @@ class RunFeederActorTest {
     }
 
     /** Adds a data node to a running feeder. The shards are written first, because the node is queried immediately. */
-    private Node joins(String name) throws IOException {
+    private Node addDataNode(String name) throws IOException {
         writeShards(name);
         writeMore(name);
         return new Node(name, true);
@@ -126,7 +126,7 @@ class RunFeederActorTest {
         TestProbe<Receptionist.Listing> listings = kit.createTestProbe(Receptionist.Listing.class);
         kit.system().receptionist().tell(Receptionist.subscribe(FeedHost.KEY, listings.ref()));
         listings.fishForMessage(
-                PATIENCE,
+                TIMEOUT,
                 listing -> listing.getServiceInstances(FeedHost.KEY).contains(host)
                         ? FishingOutcomes.complete()
                         : FishingOutcomes.continueAndIgnore());
@@ -171,11 +171,11 @@ class RunFeederActorTest {
     }
 
     @Test
-    void shouldAskANodeAgainThatLackedTheShardsBeforeTheRunIsGivenUp() throws IOException {
-        Node own = new Node("control", false);
+    void shouldRetryANodeThatLackedTheShardsBeforeFailing() throws IOException {
+        Node coordinatorNode = new Node("control", false);
         Node first = new Node("data-1", true).withShards();
         Node later = new Node("data-2", true);
-        feeder(own, request());
+        feeder(coordinatorNode, request());
         assertThat(nodeOf(next(RunFeeder.Ready.class).source()))
                 .as("all have answered by then")
                 .isSameAs(first);
@@ -192,34 +192,34 @@ class RunFeederActorTest {
 
     @Test
     void shouldAskAgainWhileItWaits() throws IOException {
-        Node own = new Node("control", false);
+        Node coordinatorNode = new Node("control", false);
         Node later = new Node("data-1", true);
         AtomicLong clock = new AtomicLong();
         kit.spawn(RunFeeder.create(
-                request(), 1, new RunFeeder.OwnNode(own.host, own.name, true), reports.ref(), clock::get));
+                request(), 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, true), reports.ref(), clock::get));
         String reason = next(RunFeeder.Waits.class).reason().english();
         while (!reason.contains("has read its shards")) {
             reason = next(RunFeeder.Waits.class).reason().english();
         }
         assertThat(next(RunFeeder.Waits.class).reason()).hasToString("the run waits for data nodes to join");
 
-        clock.addAndGet(RunFeeder.AGAIN_NS);
+        clock.addAndGet(RunFeeder.RETRY_INTERVAL_NS);
         reports.expectNoMessage(Duration.ofMillis(2500));
         later.withShards();
-        clock.addAndGet(RunFeeder.AGAIN_NS);
+        clock.addAndGet(RunFeeder.RETRY_INTERVAL_NS);
 
         assertThat(next(RunFeeder.Waits.class).reason().english()).isEmpty();
         assertThat(nodeOf(next(RunFeeder.Ready.class).source())).isSameAs(later);
     }
 
-    private ActorRef<RunFeeder.Command> feeder(Node own, ShardRequest request) {
-        return kit.spawn(RunFeeder.create(request, 1, new RunFeeder.OwnNode(own.host, own.name, false), reports.ref()));
+    private ActorRef<RunFeeder.Command> feeder(Node coordinatorNode, ShardRequest request) {
+        return kit.spawn(RunFeeder.create(request, 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref()));
     }
 
     private <T extends RunFeeder.Report> T next(Class<T> type) {
-        RunFeeder.Report report = reports.receiveMessage(PATIENCE);
+        RunFeeder.Report report = reports.receiveMessage(TIMEOUT);
         while (report instanceof RunFeeder.Waits && type != RunFeeder.Waits.class) {
-            report = reports.receiveMessage(PATIENCE);
+            report = reports.receiveMessage(TIMEOUT);
         }
         assertThat(report).isInstanceOf(type);
         return type.cast(report);
@@ -240,7 +240,7 @@ class RunFeederActorTest {
         FeedStation.await(
                 "step " + step + " of generation " + generation,
                 () -> {
-                    worker.ask(RUN, generation, 0, new LeafRange(0, PLAN.leaves()), step, step + 1);
+                    worker.request(RUN, generation, 0, new LeafRange(0, PLAN.leaves()), step, step + 1);
                     return worker.tokens(RUN, generation, step, 0) != null
                             && worker.tokens(RUN, generation, step, 1) != null;
                 },
@@ -267,11 +267,11 @@ class RunFeederActorTest {
             throws IOException {
         ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.copy())));
         List<Integer> first = new ArrayList<>();
-        RunShards calm = RunShards.open(request(), copies);
+        RunShards reference = RunShards.open(request(), copies);
         for (ShardRequest.Added more : added) {
-            calm = calm.with(more.set(), calm.offer(more));
+            reference = reference.with(more.set(), reference.offer(more));
         }
-        try (RunShards opened = calm) {
+        try (RunShards opened = reference) {
             BlockSource source = opened.source(ledger);
             int[] ids = new int[BLOCK];
             for (long sample = 0; sample < (long) steps * PLAN.globalBatch(); sample++) {
@@ -284,9 +284,9 @@ class RunFeederActorTest {
 
     @Test
     void shouldReportSilentDamageOnlyOfACopyThatTheRunHasRead() throws IOException {
-        Node own = new Node("control", false);
+        Node coordinatorNode = new Node("control", false);
         new Node("data-1", true).withShards();
-        ActorRef<RunFeeder.Command> feeder = feeder(own, request());
+        ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
         String sha256 = next(RunFeeder.Ready.class)
                 .listing()
                 .sets()
@@ -294,29 +294,29 @@ class RunFeederActorTest {
                 .get(0)
                 .entry()
                 .sha256();
-        Path rotten = ShardFiles.counting(folder.resolve("data-2/data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK);
-        DigestCache.ofUser().record(rotten, sha256);
+        Path corrupt = ShardFiles.counting(folder.resolve("data-2/data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK);
+        DigestCache.ofUser().record(corrupt, sha256);
         new Node("data-2", true);
         TestProbe<RunFeeder.Intact> intact = kit.createTestProbe(RunFeeder.Intact.class);
 
         feeder.tell(new RunFeeder.Check(sha256, Set.of("data-1"), 1 << 30, intact.ref()));
-        intact.expectMessage(PATIENCE, new RunFeeder.Intact(sha256));
+        intact.expectMessage(TIMEOUT, new RunFeeder.Intact(sha256));
 
         nodes.get(1).lose();
         assertThat(next(RunFeeder.Moved.class).source().node()).isEqualTo("data-2");
         feeder.tell(new RunFeeder.Check(sha256, Set.of("data-1"), 1 << 30, intact.ref()));
         RunFeeder.Damaged damaged = next(RunFeeder.Damaged.class);
         assertThat(damaged.node()).isEqualTo("data-2");
-        assertThat(damaged.damage().file()).isEqualTo(rotten.toString());
+        assertThat(damaged.damage().file()).isEqualTo(corrupt.toString());
     }
 
     @Test
-    void shouldGoOnWithTheSameSamplesFromAnotherNode() throws IOException {
-        Node own = new Node("control", false);
+    void shouldResumeWithTheSameSamplesFromAnotherNode() throws IOException {
+        Node coordinatorNode = new Node("control", false);
         new Node("data-1", true).withShards();
         new Node("data-2", true).withShards();
         new Node("data-3", true).withShards();
-        ActorRef<RunFeeder.Command> feeder = feeder(own, request());
+        ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
         RunFeeder.Ready ready = next(RunFeeder.Ready.class);
         DataLedger ledger = record(ready.listing()).firstLedger(List.of(1.0));
         List<Integer> trained = new ArrayList<>();
@@ -336,11 +336,11 @@ class RunFeederActorTest {
         trained.addAll(step(2, 3));
         Node broken = nodeOf(second);
         Files.delete(broken.copy().resolve("data/a.bin"));
-        worker.ask(RUN, 2, 0, new LeafRange(0, PLAN.leaves()), 4, 5);
+        worker.request(RUN, 2, 0, new LeafRange(0, PLAN.leaves()), 4, 5);
         FeedStation.await(
                 "the failure",
                 () -> {
-                    worker.ask(RUN, 2, 0, new LeafRange(0, PLAN.leaves()), 4, 5);
+                    worker.request(RUN, 2, 0, new LeafRange(0, PLAN.leaves()), 4, 5);
                     return broken.agent.dataPlaneCounters().refused() > 0;
                 },
                 worker);
@@ -357,49 +357,49 @@ class RunFeederActorTest {
         whole.lose();
         assertThat(next(RunFeeder.Failed.class).reason())
                 .as("the own node was asked last")
-                .contains("control: " + own.copy().resolve("data"));
+                .contains("control: " + coordinatorNode.copy().resolve("data"));
     }
 
     @Test
-    void shouldFeedFromTheOwnNodeWhereNoDataNodeHasTheShards() throws IOException {
-        Node own = new Node("control", false).withShards();
+    void shouldFallBackToTheCoordinatorsNode() throws IOException {
+        Node coordinatorNode = new Node("control", false).withShards();
         new Node("data-1", true);
-        ActorRef<RunFeeder.Command> feeder = feeder(own, request());
+        ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
         RunFeeder.Ready ready = next(RunFeeder.Ready.class);
         assertThat(ready.source().own()).isTrue();
-        assertThat(nodeOf(ready.source())).isSameAs(own);
+        assertThat(nodeOf(ready.source())).isSameAs(coordinatorNode);
         DataLedger ledger = record(ready.listing()).firstLedger(List.of(1.0));
         serve(feeder, 1, ready.source().endpoint(), ledger);
-        assertThat(step(1, 1)).isEqualTo(undisturbed(own, ledger, 1));
+        assertThat(step(1, 1)).isEqualTo(undisturbed(coordinatorNode, ledger, 1));
     }
 
     @Test
     void shouldNameWhatIsMissing() throws IOException {
-        Node own = new Node("control", false);
-        feeder(own, request());
+        Node coordinatorNode = new Node("control", false);
+        feeder(coordinatorNode, request());
         assertThat(next(RunFeeder.Failed.class).reason())
                 .as("alone, without saying which node")
-                .startsWith(own.copy().resolve("data").toString());
+                .startsWith(coordinatorNode.copy().resolve("data").toString());
     }
 
     @Test
-    void shouldNotBeginWhereNodesHaveDifferentShards() throws IOException {
-        Node own = new Node("control", false).withShards();
+    void shouldNotStartIfNodesHaveDifferentShards() throws IOException {
+        Node coordinatorNode = new Node("control", false).withShards();
         new Node("data-1", true).withShards();
         Node other = new Node("data-2", true);
         ShardFiles.counting(other.copy().resolve("data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK);
-        feeder(own, request());
+        feeder(coordinatorNode, request());
         assertThat(next(RunFeeder.Failed.class).reason())
                 .contains("different shards", "data-1", "data-2", "data/a.bin with sha256");
     }
 
     @Test
     void shouldNotTakeANodeWhoseShardsAreNotTheRuns() throws IOException {
-        Node own = new Node("control", false);
+        Node coordinatorNode = new Node("control", false);
         Node right = new Node("data-1", true).withShards();
         Node wrong = new Node("data-2", true);
         ShardFiles.counting(wrong.copy().resolve("data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK);
-        feeder(own, request().listing(listing(right).sets()));
+        feeder(coordinatorNode, request().withListed(listing(right).sets()));
         assertThat(nodeOf(next(RunFeeder.Ready.class).source())).isSameAs(right);
         right.lose();
         assertThat(next(RunFeeder.Failed.class).reason())
@@ -407,11 +407,11 @@ class RunFeederActorTest {
     }
 
     @Test
-    void shouldTakeAdditionsFromWhoeverHasThem() throws IOException {
-        Node own = new Node("control", false);
+    void shouldSwitchToTheNodeThatHasAnAddition() throws IOException {
+        Node coordinatorNode = new Node("control", false);
         new Node("data-1", true).withShards();
         new Node("data-2", true).withShards();
-        ActorRef<RunFeeder.Command> feeder = feeder(own, request());
+        ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
         RunFeeder.Ready ready = next(RunFeeder.Ready.class);
         ShardRequest.Added more =
                 new ShardRequest.Added(0, List.of(corpus().resolve("more").toString()));
@@ -421,7 +421,7 @@ class RunFeederActorTest {
 
         Node feeding = nodeOf(ready.source());
         Node other = nodes.stream()
-                .filter(node -> node != feeding && node != own)
+                .filter(node -> node != feeding && node != coordinatorNode)
                 .findFirst()
                 .orElseThrow();
         other.withMore();
@@ -434,7 +434,7 @@ class RunFeederActorTest {
 
         DataRecord grown = record(ready.listing())
                 .with(new Addition(0, more.paths(), offered.shards(), null))
-                .placed(new DataPlace(2, 3));
+                .scheduledAt(new DataPlace(2, 3));
         DataLedger ledger = grown.ledger(List.of(1.0), PLAN.globalBatch());
         serve(feeder, 3, moved.endpoint(), ledger);
         List<Integer> trained = new ArrayList<>();
@@ -443,37 +443,37 @@ class RunFeederActorTest {
         }
         assertThat(trained).doesNotHaveDuplicates().hasSize(32).isEqualTo(undisturbed(other, ledger, 8, more));
 
-        Node late = joins("data-9");
+        Node late = addDataNode("data-9");
         other.lose();
         assertThat(nodeOf(next(RunFeeder.Moved.class).source())).isSameAs(late);
     }
 
     @Test
-    void shouldTakeAnotherNodeForOneThatIsSilent() throws IOException {
-        Node own = new Node("control", false);
+    void shouldFailOverFromASilentNode() throws IOException {
+        Node coordinatorNode = new Node("control", false);
         Node withShards = new Node("aside", false).withShards();
         AtomicLong nowNs = new AtomicLong();
         TestProbe<FeedHost.Command> host = kit.createTestProbe(FeedHost.Command.class);
         TestProbe<ShardSupervisor.Command> supervisor = kit.createTestProbe(ShardSupervisor.Command.class);
         kit.system().receptionist().tell(Receptionist.register(FeedHost.KEY, host.ref()));
         kit.spawn(RunFeeder.create(
-                request(), 1, new RunFeeder.OwnNode(own.host, own.name, false), reports.ref(), nowNs::get));
-        FeedHost.Feed asked = host.expectMessageClass(FeedHost.Feed.class, PATIENCE);
+                request(), 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref(), nowNs::get));
+        FeedHost.Feed feedRequest = host.expectMessageClass(FeedHost.Feed.class, TIMEOUT);
         Endpoint paused = new Endpoint("data-0", 3, "127.0.0.1:9");
-        asked.replyTo()
+        feedRequest.replyTo()
                 .tell(new ShardSupervisor.Opened(
                         RUN, "data-0", listing(withShards), paused, supervisor.ref(), List.of()));
         assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(paused);
-        Node data = joins("data-1");
+        Node data = addDataNode("data-1");
 
         for (int ping = 0; ping < 4; ping++) {
-            supervisor.expectMessageClass(ShardSupervisor.Ping.class, PATIENCE);
+            supervisor.expectMessageClass(ShardSupervisor.Ping.class, TIMEOUT);
             nowNs.addAndGet(1_000_000_000L);
-            asked.replyTo().tell(new ShardSupervisor.Here(RUN, 0));
+            feedRequest.replyTo().tell(new ShardSupervisor.Here(RUN, 0));
         }
         // The node stops responding.
         for (int ping = 0; ping < 8; ping++) {
-            supervisor.expectMessageClass(ShardSupervisor.Ping.class, PATIENCE);
+            supervisor.expectMessageClass(ShardSupervisor.Ping.class, TIMEOUT);
             nowNs.addAndGet(1_000_000_000L);
         }
         RunFeeder.Source source = next(RunFeeder.Moved.class).source();
@@ -483,30 +483,30 @@ class RunFeederActorTest {
 
     @Test
     void shouldStayWithItsNodeWhenShardsAreOfferedThatTheRunHas() throws IOException {
-        Node own = new Node("control", false);
-        Node aside = new Node("aside", false).withShards().withMore();
+        Node coordinatorNode = new Node("control", false);
+        Node unregistered = new Node("aside", false).withShards().withMore();
         TestProbe<FeedHost.Command> host = kit.createTestProbe(FeedHost.Command.class);
         TestProbe<ShardSupervisor.Command> supervisor = kit.createTestProbe(ShardSupervisor.Command.class);
         kit.system().receptionist().tell(Receptionist.register(FeedHost.KEY, host.ref()));
         ActorRef<RunFeeder.Command> feeder = kit.spawn(RunFeeder.create(
-                request(), 1, new RunFeeder.OwnNode(own.host, own.name, false), reports.ref(), () -> 0));
-        FeedHost.Feed asked = host.expectMessageClass(FeedHost.Feed.class, PATIENCE);
+                request(), 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref(), () -> 0));
+        FeedHost.Feed feedRequest = host.expectMessageClass(FeedHost.Feed.class, TIMEOUT);
         Endpoint feeds = new Endpoint("data-0", 3, "127.0.0.1:9");
-        asked.replyTo()
-                .tell(new ShardSupervisor.Opened(RUN, "data-0", listing(aside), feeds, supervisor.ref(), List.of()));
+        feedRequest.replyTo()
+                .tell(new ShardSupervisor.Opened(RUN, "data-0", listing(unregistered), feeds, supervisor.ref(), List.of()));
         assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(feeds);
-        joins("data-1");
+        addDataNode("data-1");
         ShardRequest.Added more =
                 new ShardRequest.Added(0, List.of(corpus().resolve("more").toString()));
 
         feeder.tell(new RunFeeder.Offer(more));
         supervisor.fishForMessage(
-                PATIENCE,
+                TIMEOUT,
                 command -> command instanceof ShardSupervisor.Add
                         ? FishingOutcomes.complete()
                         : FishingOutcomes.continueAndIgnore());
-        List<ListedShard> shards = offered(aside, more);
-        asked.replyTo().tell(new ShardSupervisor.Added(RUN, more, shards, List.of()));
+        List<ListedShard> shards = offered(unregistered, more);
+        feedRequest.replyTo().tell(new ShardSupervisor.Added(RUN, more, shards, List.of()));
         assertThat(next(RunFeeder.Offered.class).shards()).isEqualTo(shards);
         feeder.tell(new RunFeeder.Keep(more, shards));
 

@@ -38,7 +38,7 @@ import org.steelworks.data.shard.format.TokenType;
 class ShardSupervisorActorTest {
     private static final RunId RUN = new RunId("run-1");
     private static final FeedPlan PLAN = new FeedPlan(4, 1, 2);
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     private Path folder;
@@ -95,7 +95,7 @@ class ShardSupervisorActorTest {
 
     private ShardSupervisor.Opened open() {
         supervisor.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
-        return probe.expectMessageClass(ShardSupervisor.Opened.class, PATIENCE);
+        return probe.expectMessageClass(ShardSupervisor.Opened.class, TIMEOUT);
     }
 
     /** Returns the initial data ledger for the opened shards. */
@@ -116,7 +116,7 @@ class ShardSupervisorActorTest {
         FeedStation.await(
                 "leaf " + leaf + " of step " + step,
                 () -> {
-                    worker.ask(RUN, generation, 0, new LeafRange(leaf, leaf + 1), step, step + 1);
+                    worker.request(RUN, generation, 0, new LeafRange(leaf, leaf + 1), step, step + 1);
                     return worker.tokens(RUN, generation, step, leaf) != null;
                 },
                 worker);
@@ -134,7 +134,7 @@ class ShardSupervisorActorTest {
     }
 
     private void awaitClosed() {
-        Awaitility.await().atMost(PATIENCE).until(() -> !isOpen());
+        Awaitility.await().atMost(TIMEOUT).until(() -> !isOpen());
     }
 
     @Test
@@ -155,19 +155,19 @@ class ShardSupervisorActorTest {
         fetch(2, 1, 0);
         assertThat(worker.tokens(RUN, 2, 1, 0)).containsExactly(100, 101, 102, 103, 104, 105);
         supervisor.tell(new ShardSupervisor.Ping());
-        assertThat(probe.receiveMessage(PATIENCE)).isEqualTo(new ShardSupervisor.Here(RUN, 2));
+        assertThat(probe.receiveMessage(TIMEOUT)).isEqualTo(new ShardSupervisor.Here(RUN, 2));
 
         supervisor.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
-        assertThat(probe.receiveMessage(PATIENCE)).isEqualTo(opened);
+        assertThat(probe.receiveMessage(TIMEOUT)).isEqualTo(opened);
         supervisor.tell(new ShardSupervisor.Open(request(opened.listing().sets()), probe.ref()));
-        assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, PATIENCE)
+        assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, TIMEOUT)
                         .reason())
                 .contains("already has other shards");
         awaitClosed();
         assertThat(Files.readString(Path.of("/proc/self/maps")))
                 .doesNotContain(folder.resolve("data").toString());
         supervisor.tell(new ShardSupervisor.Stop("the run is done"));
-        probe.expectTerminated(supervisor, PATIENCE);
+        probe.expectTerminated(supervisor, TIMEOUT);
         awaitClosed();
     }
 
@@ -181,33 +181,33 @@ class ShardSupervisorActorTest {
                 new ShardRequest.Added(0, List.of(folder.resolve("more").toString()));
         supervisor.tell(new ShardSupervisor.Add(nowhere));
         supervisor.tell(new ShardSupervisor.Add(more));
-        assertThat(probe.expectMessageClass(ShardSupervisor.AddFailed.class, PATIENCE)
+        assertThat(probe.expectMessageClass(ShardSupervisor.AddFailed.class, TIMEOUT)
                         .reason())
                 .contains(folder.resolve("nowhere").toString());
-        ShardSupervisor.Added added = probe.expectMessageClass(ShardSupervisor.Added.class, PATIENCE);
+        ShardSupervisor.Added added = probe.expectMessageClass(ShardSupervisor.Added.class, TIMEOUT);
         assertThat(added.shards()).extracting(ListedShard::name).containsExactly("more/b.bin");
         supervisor.tell(new ShardSupervisor.Add(more));
-        assertThat(probe.receiveMessage(PATIENCE)).as("said again").isEqualTo(added);
+        assertThat(probe.receiveMessage(TIMEOUT)).as("said again").isEqualTo(added);
 
         DataRecord grown = record(opened).with(new Addition(0, more.paths(), added.shards(), null));
-        DataLedger ledger = grown.placed(new DataPlace(2, 3)).ledger(List.of(1.0), 4);
+        DataLedger ledger = grown.scheduledAt(new DataPlace(2, 3)).ledger(List.of(1.0), 4);
         supervisor.tell(serve(3, ledger));
         fetch(3, 3, 0);
         assertThat(worker.tokens(RUN, 3, 3, 0))
                 .as("the first two of the added blocks")
                 .containsExactly(300, 301, 302, 303, 304, 305);
         supervisor.tell(new ShardSupervisor.Stop("the run is done"));
-        probe.expectTerminated(supervisor, PATIENCE);
+        probe.expectTerminated(supervisor, TIMEOUT);
         awaitClosed();
     }
 
     @Test
-    void shouldFailByNameWhereItLacksAShardOfTheLedger() throws IOException {
+    void shouldNameAMissingLedgerShard() throws IOException {
         ShardSupervisor.Opened opened = open();
         ListedShard other = new ListedShard("more/b.bin", new ShardEntry("ab".repeat(32), 4));
         DataRecord grown = record(opened).with(new Addition(0, List.of("/more"), List.of(other), null));
-        supervisor.tell(serve(1, grown.placed(new DataPlace(2, 3)).ledger(List.of(1.0), 4)));
-        assertThat(probe.expectMessageClass(ShardSupervisor.FeedFailed.class, PATIENCE)
+        supervisor.tell(serve(1, grown.scheduledAt(new DataPlace(2, 3)).ledger(List.of(1.0), 4)));
+        assertThat(probe.expectMessageClass(ShardSupervisor.FeedFailed.class, TIMEOUT)
                         .reason())
                 .contains("ab".repeat(32));
     }
@@ -217,18 +217,18 @@ class ShardSupervisorActorTest {
         DataLedger ledger = ledger(open());
         supervisor.tell(serve(1, ledger));
         fetch(1, 1, 0);
-        kit.stop(supervisor, PATIENCE);
+        kit.stop(supervisor, TIMEOUT);
         FeedStation.await(
                 "a refused request",
                 () -> {
-                    worker.ask(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
+                    worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
                     return agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN) > 0;
                 },
                 worker);
         awaitClosed();
         ActorRef<ShardSupervisor.Command> other = spawn();
         other.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
-        kit.stop(other, PATIENCE);
+        kit.stop(other, TIMEOUT);
         awaitClosed();
     }
 
@@ -238,7 +238,7 @@ class ShardSupervisorActorTest {
         ShardFiles.counting(folder.resolve("data/new.bin"), TokenType.UINT16, 1, 3);
         ActorRef<ShardSupervisor.Command> resumed = spawn();
         resumed.tell(new ShardSupervisor.Open(request(listed), probe.ref()));
-        ShardSupervisor.Opened opened = probe.expectMessageClass(ShardSupervisor.Opened.class, PATIENCE);
+        ShardSupervisor.Opened opened = probe.expectMessageClass(ShardSupervisor.Opened.class, TIMEOUT);
         assertThat(opened.listing().notes())
                 .singleElement()
                 .asString()
@@ -248,12 +248,12 @@ class ShardSupervisorActorTest {
         Files.delete(folder.resolve("data/a.bin"));
         ActorRef<ShardSupervisor.Command> third = spawn();
         third.tell(new ShardSupervisor.Open(request(listed), probe.ref()));
-        assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, PATIENCE)
+        assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, TIMEOUT)
                         .reason())
                 .contains("data/a.bin is missing")
                 .contains("Restore the original files");
         third.tell(new ShardSupervisor.Stop("it failed"));
-        probe.expectTerminated(third, PATIENCE);
+        probe.expectTerminated(third, TIMEOUT);
     }
 
     @Test
@@ -261,19 +261,19 @@ class ShardSupervisorActorTest {
         Path shard = folder.resolve("data/a.bin");
         Path aside = Files.move(shard, folder.resolve("aside.bin"));
         supervisor.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
-        probe.expectMessageClass(ShardSupervisor.OpenFailed.class, PATIENCE);
+        probe.expectMessageClass(ShardSupervisor.OpenFailed.class, TIMEOUT);
         Files.move(aside, shard);
         assertThat(ledger(open()).blocks()).isEqualTo(8);
         ShardFiles.counting(folder.resolve("data/b.bin"), TokenType.UINT16, 100, 24);
         ActorRef<ShardSupervisor.Command> other = spawn();
         other.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
-        assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, PATIENCE)
+        assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, TIMEOUT)
                         .reason())
                 .contains("b.bin has the same content as data/a.bin");
     }
 
     @Test
-    void shouldTellThatAShardChanged() throws IOException {
+    void shouldReportAChangedShard() throws IOException {
         DataLedger ledger = ledger(open());
         supervisor.tell(serve(1, ledger));
         fetch(1, 1, 0);
@@ -281,29 +281,29 @@ class ShardSupervisorActorTest {
         FeedStation.await(
                 "the failure",
                 () -> {
-                    worker.ask(RUN, 1, 0, new LeafRange(0, 1), 2, 3);
+                    worker.request(RUN, 1, 0, new LeafRange(0, 1), 2, 3);
                     return agent.dataPlaneCounters().refused() > 0;
                 },
                 worker);
-        assertThat(probe.expectMessageClass(ShardSupervisor.FeedFailed.class, PATIENCE)
+        assertThat(probe.expectMessageClass(ShardSupervisor.FeedFailed.class, TIMEOUT)
                         .reason())
                 .contains("a.bin")
                 .contains("is gone now");
         supervisor.tell(serve(2, ledger));
-        assertThat(probe.expectMessageClass(ShardSupervisor.FeedFailed.class, PATIENCE)
+        assertThat(probe.expectMessageClass(ShardSupervisor.FeedFailed.class, TIMEOUT)
                         .run())
                 .isEqualTo(RUN);
         supervisor.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
-        probe.expectMessageClass(ShardSupervisor.OpenFailed.class, PATIENCE);
+        probe.expectMessageClass(ShardSupervisor.OpenFailed.class, TIMEOUT);
         supervisor.tell(new ShardSupervisor.Stop("it failed"));
-        probe.expectTerminated(supervisor, PATIENCE);
+        probe.expectTerminated(supervisor, TIMEOUT);
     }
 
     @Test
-    void shouldEndWhileItOpens() {
+    void shouldStopWhileOpening() {
         supervisor.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
         supervisor.tell(new ShardSupervisor.Stop("not wanted any more"));
-        probe.expectTerminated(supervisor, PATIENCE);
+        probe.expectTerminated(supervisor, TIMEOUT);
         awaitClosed();
     }
 }

@@ -32,7 +32,7 @@ class WrongTemplateTest implements Fuzzed {
 
     @Test
     void shouldRenderOrRefuseAnyTemplate(Random random) throws Exception {
-        readers(null).get(0).give(1_000, random);
+        readers(null).get(0).run(1_000, random);
     }
 
     @Override

@@ -28,7 +28,7 @@ class KeyedPermutationTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1L << 33, (1L << 40) + 1, (1L << 61) - 1, 1L << 62})
-    void shouldInvertItselfWhereNoTableFits(long n) {
+    void shouldBeInvertibleForHugeSizes(long n) {
         Random random = new Random(n);
         KeyedPermutation permutation = new KeyedPermutation(n, 3407, 2, 5);
         for (int i = 0; i < 2_000; i++) {

@@ -112,10 +112,10 @@ class MixtureOrderTest {
             List<Long> all = samples(kind.apply(ledger), 0, 40L * window);
             long first = 0;
             for (int set = 0; set < blocks.length; set++) {
-                List<Long> own = of(all, first, first + blocks[set]);
-                assertThat(own).as("weights %s, set %d", weights, set).hasSize((int) (40 * weights.get(set)));
-                for (int from = 0; from + blocks[set] <= own.size(); from += blocks[set]) {
-                    assertThat(own.subList(from, from + blocks[set]))
+                List<Long> setBlocks = of(all, first, first + blocks[set]);
+                assertThat(setBlocks).as("weights %s, set %d", weights, set).hasSize((int) (40 * weights.get(set)));
+                for (int from = 0; from + blocks[set] <= setBlocks.size(); from += blocks[set]) {
+                    assertThat(setBlocks.subList(from, from + blocks[set]))
                             .as("a pass of set %d", set)
                             .doesNotHaveDuplicates();
                 }
@@ -126,21 +126,21 @@ class MixtureOrderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void shouldNotDependOnTheOrderOfAsking(long seed) {
+    void shouldNotDependOnAccessOrder(long seed) {
         Random random = new Random(seed);
         DataLedger ledger = ledger(List.of(7L, 3L, 5L), 11, 4, 25);
         List<Function<DataLedger, SampleOrder>> kinds = new ArrayList<>(exact());
         kinds.add(l -> SampleOrder.original(SEED, l));
         for (Function<DataLedger, SampleOrder> kind : kinds) {
             List<Long> forward = samples(kind.apply(ledger), 0, 300);
-            List<Integer> places = new ArrayList<>();
+            List<Integer> positions = new ArrayList<>();
             for (int i = 0; i < 300; i++) {
-                places.add(i);
+                positions.add(i);
             }
-            Collections.shuffle(places, random);
-            SampleOrder asked = kind.apply(ledger);
-            for (int place : places) {
-                assertThat(asked.blockOf(place)).as("sample %d", place).isEqualTo(forward.get(place));
+            Collections.shuffle(positions, random);
+            SampleOrder randomAccess = kind.apply(ledger);
+            for (int position : positions) {
+                assertThat(randomAccess.blockOf(position)).as("sample %d", position).isEqualTo(forward.get(position));
             }
         }
         assertThatThrownBy(() -> SampleOrder.sequential(ledger).blockOf(-1))
@@ -152,33 +152,33 @@ class MixtureOrderTest {
         DataLedger before = ledger(List.of(1L, 2L), 6, 10);
         DataLedger after = ((AppendRule.Accept) AppendRule.decide(before, List.of(shard(1, 4)), 9)).ledger();
         for (Function<DataLedger, SampleOrder> kind : exact()) {
-            List<Long> was = samples(kind.apply(before), 0, 15);
-            List<Long> is = samples(kind.apply(after), 0, 21);
-            assertThat(is.subList(0, 9)).isEqualTo(was.subList(0, 9));
-            List<Long> expected = new ArrayList<>(of(was.subList(9, 15), 6, 16));
+            List<Long> oldOrder = samples(kind.apply(before), 0, 15);
+            List<Long> newOrder = samples(kind.apply(after), 0, 21);
+            assertThat(newOrder.subList(0, 9)).isEqualTo(oldOrder.subList(0, 9));
+            List<Long> expected = new ArrayList<>(of(oldOrder.subList(9, 15), 6, 16));
             LongStream.range(16, 20).forEach(expected::add);
-            assertThat(of(is.subList(9, 21), 6, 20))
+            assertThat(of(newOrder.subList(9, 21), 6, 20))
                     .as("set 1: four blocks not trained yet and the four added")
                     .containsExactlyInAnyOrderElementsOf(expected);
         }
     }
 
     @Test
-    void shouldGoOnInEachSetWhereItStoodWhenTheWeightsChange() {
+    void shouldKeepEachSetsPositionWhenWeightsChange() {
         DataLedger before = ledger(List.of(1L, 2L), 6, 10);
-        DataLedger rests = mixed(before, 7, 0, 1);
-        DataLedger after = mixed(rests, 12, 3, 1);
+        DataLedger paused = mixed(before, 7, 0, 1);
+        DataLedger after = mixed(paused, 12, 3, 1);
         for (Function<DataLedger, SampleOrder> kind : exact()) {
-            List<Long> was = samples(kind.apply(before), 0, 60);
-            List<Long> is = samples(kind.apply(after), 0, 60);
-            assertThat(is.subList(0, 7)).isEqualTo(was.subList(0, 7));
-            assertThat(is.subList(7, 12)).as("set 0 rests").allMatch(block -> block >= 6);
+            List<Long> oldOrder = samples(kind.apply(before), 0, 60);
+            List<Long> newOrder = samples(kind.apply(after), 0, 60);
+            assertThat(newOrder.subList(0, 7)).isEqualTo(oldOrder.subList(0, 7));
+            assertThat(newOrder.subList(7, 12)).as("set 0 rests").allMatch(block -> block >= 6);
             for (long[] set : new long[][] {{0, 6}, {6, 16}}) {
-                List<Long> own = of(is, set[0], set[1]);
+                List<Long> setBlocks = of(newOrder, set[0], set[1]);
                 List<Long> same = of(samples(kind.apply(before), 0, 300), set[0], set[1]);
-                assertThat(own).as("its own order").isEqualTo(same.subList(0, own.size()));
+                assertThat(setBlocks).as("its own order").isEqualTo(same.subList(0, setBlocks.size()));
             }
-            assertThat(of(is.subList(12, 60), 0, 6)).as("three of four").hasSize(36);
+            assertThat(of(newOrder.subList(12, 60), 0, 6)).as("three of four").hasSize(36);
         }
     }
 
@@ -195,7 +195,7 @@ class MixtureOrderTest {
         }
         DataLedger ledger = ledger(weights, blocks);
         List<DataLedger> grown = new ArrayList<>(List.of(ledger));
-        List<Long> places = new ArrayList<>(List.of(0L));
+        List<Long> positions = new ArrayList<>(List.of(0L));
         long at = 0;
         for (int change = 0; change < 12; change++) {
             at += random.nextInt(60);
@@ -211,38 +211,38 @@ class MixtureOrderTest {
                 ledger = mixed(ledger, at, other);
             }
             grown.add(ledger);
-            places.add(at);
+            positions.add(at);
         }
         long end = at + 200;
         for (Function<DataLedger, SampleOrder> kind : exact()) {
             List<Long> all = byContent(kind.apply(ledger), ledger, end);
             for (int i = 0; i < grown.size(); i++) {
-                int until = Math.toIntExact(i + 1 < places.size() ? places.get(i + 1) : end);
+                int until = Math.toIntExact(i + 1 < positions.size() ? positions.get(i + 1) : end);
                 assertThat(byContent(kind.apply(grown.get(i)), grown.get(i), until))
                         .as("seed %d: what is decided by change %d stays", seed, i)
                         .isEqualTo(all.subList(0, until));
             }
-            requirePasses(seed, grown, places, all);
+            requirePasses(seed, grown, positions, all);
         }
     }
 
     /** Checks that each set is sampled without replacement until it is exhausted. */
-    private static void requirePasses(long seed, List<DataLedger> grown, List<Long> places, List<Long> all) {
+    private static void requirePasses(long seed, List<DataLedger> grown, List<Long> positions, List<Long> all) {
         int sets = grown.get(0).sets().size();
         List<List<Long>> known = new ArrayList<>();
-        List<List<Long>> left = new ArrayList<>();
+        List<List<Long>> unread = new ArrayList<>();
         for (int set = 0; set < sets; set++) {
             known.add(new ArrayList<>());
-            left.add(new ArrayList<>());
+            unread.add(new ArrayList<>());
         }
         int next = 0;
         for (int n = 0; n < all.size(); n++) {
-            while (next < grown.size() && places.get(next) <= n) {
+            while (next < grown.size() && positions.get(next) <= n) {
                 for (int set = 0; set < sets; set++) {
                     List<Long> fresh = contents(grown.get(next), set);
                     fresh.removeAll(known.get(set));
                     known.get(set).addAll(fresh);
-                    left.get(set).addAll(fresh);
+                    unread.get(set).addAll(fresh);
                 }
                 next++;
             }
@@ -251,10 +251,10 @@ class MixtureOrderTest {
             while (!known.get(set).contains(block)) {
                 set++;
             }
-            if (left.get(set).isEmpty()) {
-                left.get(set).addAll(known.get(set));
+            if (unread.get(set).isEmpty()) {
+                unread.get(set).addAll(known.get(set));
             }
-            assertThat(left.get(set).remove(block))
+            assertThat(unread.get(set).remove(block))
                     .as("seed %d: block %d is still to be used in this pass at sample %d", seed, block, n)
                     .isTrue();
         }
@@ -286,14 +286,14 @@ class MixtureOrderTest {
     }
 
     @Test
-    void shouldRefuseOtherWeightsInTheOrderOfTheOriginal() {
+    void shouldRejectWeightChangesInSteelLlmsOrder() {
         assertThatThrownBy(() -> SampleOrder.original(SEED, mixed(ledger(List.of(1L, 2L), 6, 10), 7, 1, 1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("changed after sample 7");
     }
 
     @Test
-    void shouldDrawSetsAsTheOriginalLoader() {
+    void shouldSelectSetsLikeSteelLlm() {
         // Python 3: r = random.Random(seed); [r.choices(sets, weights)[0] for _ in range(40)]
         assertThat(drawn(3407, List.of(7L, 3L))).isEqualTo("aaaababbaaaababaaaabbabbaabbbaaaaaaaaaab");
         assertThat(drawn(7, List.of(2L, 1L, 1L))).isEqualTo("aababaabaaaaacaabcbacacaaaacabbabaaabaab");
@@ -303,7 +303,7 @@ class MixtureOrderTest {
     }
 
     @Test
-    void shouldTakeFromEachSetInTheOrderOfTheOriginal() {
+    void shouldOrderEachSetLikeSteelLlm() {
         DataLedger ledger = ledger(List.of(7L, 3L), 16, 8);
         List<Long> all = samples(SampleOrder.original(SEED, ledger), 0, 200);
         assertThat(of(all, 0, 16).subList(0, 16))

@@ -59,7 +59,7 @@ class OriginalOrderGoldenTest {
     }
 
     @Test
-    void shouldOrderAsTheOriginalLoader() throws IOException {
+    void shouldOrderLikeSteelLlm() throws IOException {
         int compared = 0;
         for (JsonNode row : Goldens.json(STEP3 + "open/packed_order.json")) {
             if (row.path("world_size").asInt() != 1) {
@@ -87,7 +87,7 @@ class OriginalOrderGoldenTest {
     }
 
     @Test
-    void shouldAddDataAsTheOriginalLoader() throws IOException {
+    void shouldAddDataLikeSteelLlm() throws IOException {
         for (JsonNode row : Goldens.json(STEP3 + "open/packed_resume_add.json")) {
             long consumed = row.path("consumed").asLong();
             try (ShardSet set = open("chat_p1", 65)) {

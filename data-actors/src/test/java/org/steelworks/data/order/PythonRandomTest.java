@@ -31,7 +31,7 @@ class PythonRandomTest {
      * is just below.
      */
     @Test
-    void shouldSampleAsManyAsTheOriginalDoes() throws NoSuchAlgorithmException {
+    void shouldMatchPythonAtSteelLlmsDatasetSizes() throws NoSuchAlgorithmException {
         int[] code = sample(66_383, 13_667);
         assertThat(code).startsWith(59_784, 49_417, 56_934, 37_158, 65_618).endsWith(60_245);
         assertThat(digest(code)).isEqualTo("500380425b11b7872b213817ead7172124c8b8d4ae694eb4c96cd803d50d4078");

@@ -43,21 +43,21 @@ class SampleOrderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void shouldNotDependOnTheOrderOfAsking(long seed) {
+    void shouldNotDependOnAccessOrder(long seed) {
         Random random = new Random(seed);
         DataLedger ledger = randomLedger(random);
         for (Function<DataLedger, SampleOrder> kind : kinds()) {
             List<Long> forward = samples(kind.apply(ledger), 0, 300);
-            List<Integer> places = new ArrayList<>();
+            List<Integer> positions = new ArrayList<>();
             for (int i = 0; i < 300; i++) {
-                places.add(i);
+                positions.add(i);
             }
-            Collections.shuffle(places, random);
-            SampleOrder asked = kind.apply(ledger);
-            for (int place : places) {
-                assertThat(asked.blockOf(place))
-                        .as("seed %d, sample %d", seed, place)
-                        .isEqualTo(forward.get(place));
+            Collections.shuffle(positions, random);
+            SampleOrder randomAccess = kind.apply(ledger);
+            for (int position : positions) {
+                assertThat(randomAccess.blockOf(position))
+                        .as("seed %d, sample %d", seed, position)
+                        .isEqualTo(forward.get(position));
             }
         }
     }
@@ -71,21 +71,21 @@ class SampleOrderTest {
             long old = before.blocks();
             long at = random.nextInt((int) (3 * old));
             DataLedger after = append(before, at, 1 + random.nextInt(12));
-            SampleOrder was = kind.apply(before);
-            SampleOrder is = kind.apply(after);
+            SampleOrder oldOrder = kind.apply(before);
+            SampleOrder newOrder = kind.apply(after);
 
-            assertThat(samples(is, 0, at)).isEqualTo(samples(was, 0, at));
+            assertThat(samples(newOrder, 0, at)).isEqualTo(samples(oldOrder, 0, at));
 
             long rest = before.sets().get(0).restOfPass(at);
             long added = after.blocks() - old;
-            List<Long> expected = new ArrayList<>(samples(was, at, at + rest));
+            List<Long> expected = new ArrayList<>(samples(oldOrder, at, at + rest));
             LongStream.range(old, old + added).forEach(expected::add);
-            assertThat(samples(is, at, at + rest + added))
+            assertThat(samples(newOrder, at, at + rest + added))
                     .as("seed %d: add %d blocks to %d at sample %d", seed, added, old, at)
                     .containsExactlyInAnyOrderElementsOf(expected);
 
             long next = at + rest + added;
-            assertThat(samples(is, next, next + after.blocks())).doesNotHaveDuplicates();
+            assertThat(samples(newOrder, next, next + after.blocks())).doesNotHaveDuplicates();
         }
     }
 

@@ -43,7 +43,7 @@ class PackResumeTest {
 
     private Path tokenizer;
     private Path in;
-    private Path aside;
+    private Path staging;
     private PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
     private int blocksPerShard = 1000;
     private final List<String> notices = new ArrayList<>();
@@ -52,7 +52,7 @@ class PackResumeTest {
     void createFolders() throws IOException {
         tokenizer = TinyTokenizer.write(folder.resolve("tok"));
         in = Files.createDirectories(folder.resolve("in"));
-        aside = folder.resolve("out/.packing");
+        staging = folder.resolve("out/.packing");
     }
 
     @ParameterizedTest
@@ -89,7 +89,7 @@ class PackResumeTest {
     void shouldNotRepeatFinishedWork() throws IOException {
         write("a", "jsonl");
         interruptAfter(3);
-        FileTime written = Files.getLastModifiedTime(aside.resolve("shard_0000000003.bin"));
+        FileTime written = Files.getLastModifiedTime(staging.resolve("shard_0000000003.bin"));
         List<PackProgress> seen = new ArrayList<>();
 
         PackRun.run(spec("out"), seen::add);
@@ -147,8 +147,8 @@ class PackResumeTest {
     void shouldRepeatTheWorkOfATruncatedFile(String name, String notice) throws IOException {
         write("a", "jsonl");
         interruptAfter(2);
-        byte[] bytes = Files.readAllBytes(aside.resolve(name));
-        Files.write(aside.resolve(name), Arrays.copyOf(bytes, bytes.length / 2));
+        byte[] bytes = Files.readAllBytes(staging.resolve(name));
+        Files.write(staging.resolve(name), Arrays.copyOf(bytes, bytes.length / 2));
 
         assertResumes(notice);
     }
@@ -161,7 +161,7 @@ class PackResumeTest {
         assertThat(folder.resolve("out/shard_0000000001.bin")).exists();
         Files.delete(obstacle);
 
-        assertResumes("after " + ShardIndex.read(aside).shards().size() + " finished shards");
+        assertResumes("after " + ShardIndex.read(staging).shards().size() + " finished shards");
     }
 
     @Test

@@ -49,7 +49,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldPackDocumentsBehindOneAnother() throws IOException {
+    void shouldConcatenateDocuments() throws IOException {
         rows("a.jsonl", "ab", "", "hello");
 
         PackReport report = PackRun.run(spec("out", 4, 3), p -> {});
@@ -86,7 +86,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldNotDependOnThreadsOrPlace() throws IOException {
+    void shouldNotDependOnThreadsOrInputLocation() throws IOException {
         Random random = new Random(7);
         for (int f = 0; f < 4; f++) {
             List<String> texts = new ArrayList<>();
@@ -120,7 +120,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldLoseNothingAndDoubleNothing() throws IOException {
+    void shouldWriteEveryDocumentExactlyOnce() throws IOException {
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
             texts.add("doc " + i + " " + "x".repeat(i));
@@ -146,7 +146,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldReadPackedInputsInSortedOrder() throws IOException {
+    void shouldReadCompressedInputsInSortedOrder() throws IOException {
         Files.createDirectories(in.resolve("sub"));
         rows("b.jsonl", "b");
         try (OutputStream gz = new GZIPOutputStream(Files.newOutputStream(in.resolve("a.jsonl.gz")))) {
@@ -172,7 +172,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldQuarantineBadRowsWithPlaceAndReason() throws IOException {
+    void shouldQuarantineBadRowsWithLocationAndReason() throws IOException {
         Files.write(
                 in.resolve("a.jsonl"),
                 "{\"text\":\"a\"}\n\n{\"text\":\n{\"txt\":\"b\"}\n{\"text\":7}\n{\"text\":\"\\ud800\"}\n{\"text\":\"c\"}\n"
@@ -213,7 +213,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldBeginAfreshWhereAPackingWasKilled() throws IOException {
+    void shouldRestartAfterAKill() throws IOException {
         rows("a.jsonl", "abc", "defgh");
         PackRun.run(spec("whole", 4, 1), p -> {});
         Path out = Files.createDirectories(folder.resolve("out"));
@@ -234,7 +234,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldReportADamagedGzipMemberByTheOriginalRules() throws IOException {
+    void shouldReportADamagedGzipMemberUnderSteelLlmRules() throws IOException {
         Path file = in.resolve("a.jsonl.gz");
         try (OutputStream gz = new GZIPOutputStream(Files.newOutputStream(file))) {
             gz.write("{\"text\":\"a\"}\n".getBytes(StandardCharsets.UTF_8));
@@ -243,16 +243,16 @@ class PackRunTest {
         second[0] ^= 1;
         Files.write(file, second, StandardOpenOption.APPEND);
 
-        assertThatThrownBy(() -> PackRun.run(byOriginalRules(), p -> {}))
+        assertThatThrownBy(() -> PackRun.run(steelLlmSpec(), p -> {}))
                 .hasMessageContaining("a.jsonl.gz: cannot be read");
     }
 
     @Test
-    void shouldNumberLinesAtEveryLineEndAndStopAtInvalidUtf8ByTheOriginalRules() throws IOException {
+    void shouldCountAllLineEndsAndStopAtInvalidUtf8UnderSteelLlmRules() throws IOException {
         String rows = "{\"text\":\"abcdefgh\"}\r\n{\"text\":\"b\"}\r{\"text\":\"c\"}\n\u00c3\n{\"text\":\"d\"}";
         Files.writeString(in.resolve("a.jsonl"), rows, StandardCharsets.ISO_8859_1);
 
-        assertThat(PackRun.run(byOriginalRules(), p -> {}).documents()).isEqualTo(3);
+        assertThat(PackRun.run(steelLlmSpec(), p -> {}).documents()).isEqualTo(3);
         assertThat(Files.readAllLines(folder.resolve("out/quarantine.jsonl")))
                 .hasSize(2)
                 .startsWith(
@@ -260,10 +260,10 @@ class PackRunTest {
     }
 
     @Test
-    void shouldParseABlankLineAsARowByTheOriginalRules() throws IOException {
+    void shouldParseABlankLineAsARowUnderSteelLlmRules() throws IOException {
         Files.writeString(in.resolve("a.jsonl"), "{\"text\":\"abcdefgh\"}\n \t\n{\"text\":\"b\"}\n");
 
-        PackRun.run(byOriginalRules(), p -> {});
+        PackRun.run(steelLlmSpec(), p -> {});
 
         assertThat(Files.readAllLines(folder.resolve("out/quarantine.jsonl")).get(0))
                 .startsWith("{\"source\":\"a.jsonl\",\"line\":2,")
@@ -271,7 +271,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldReadZstdWithALongWindowByTheOriginalRules() throws IOException {
+    void shouldReadZstdWithALongWindowUnderSteelLlmRules() throws IOException {
         Path file = in.resolve("a.jsonl.zst");
         try (OutputStream zst = new ZstdOutputStream(Files.newOutputStream(file))) {
             zst.write("{\"text\":\"abcdefgh\"}\n".getBytes(StandardCharsets.UTF_8));
@@ -282,7 +282,7 @@ class PackRunTest {
         frame[5] = (byte) (18 << 3);
         Files.write(file, frame);
 
-        assertThat(PackRun.run(byOriginalRules(), p -> {}).documents()).isEqualTo(1);
+        assertThat(PackRun.run(steelLlmSpec(), p -> {}).documents()).isEqualTo(1);
     }
 
     @Test
@@ -338,7 +338,7 @@ class PackRunTest {
         return contents("out");
     }
 
-    private PackSpec byOriginalRules() {
+    private PackSpec steelLlmSpec() {
         return new PackSpec(
                 List.of(in), tokenizer, folder.resolve("out"), 4, 1, new PackRules.Original(SourceSet.SKY, 1, 1), 2);
     }
@@ -346,13 +346,13 @@ class PackRunTest {
     /** Each letter of these texts is one token, so the test knows the record of every token. */
     @ParameterizedTest
     @CsvSource({"7, 5, 30", "65, 64, 12", "33, 400, 3000"})
-    void shouldNameTheRecordsOfEveryBlock(int block, int blocksPerShard, int longest) throws IOException {
+    void shouldNameTheRecordsOfEveryBlock(int block, int blocksPerShard, int maxLetters) throws IOException {
         Random random = new Random(block);
         List<SourceFile.Source> ofToken = new ArrayList<>();
         for (String file : List.of("a.jsonl", "b.jsonl")) {
             StringBuilder lines = new StringBuilder();
-            for (int line = 1; line <= 12_000 / longest; line++) {
-                int letters = random.nextInt(longest);
+            for (int line = 1; line <= 12_000 / maxLetters; line++) {
+                int letters = random.nextInt(maxLetters);
                 boolean unusable = random.nextInt(50) == 0;
                 lines.append(
                         unusable

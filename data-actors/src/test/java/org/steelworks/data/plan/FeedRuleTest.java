@@ -23,57 +23,57 @@ class FeedRuleTest {
         return new Seat("data-" + number, false, standing, fault ? "a.bin is missing" : "");
     }
 
-    private static Seat own(Standing standing) {
+    private static Seat coordinator(Standing standing) {
         return new Seat("control", true, standing, standing == LACKS || standing == BROKE ? "b.bin is missing" : "");
     }
 
-    private static final Again NOT_AGAIN = new Again(false, false);
+    private static final Again NO_RETRY = new Again(false, false);
 
-    private static FeedRule.Decision decide(int current, Others others, Seat... seats) {
-        return FeedRule.decide(List.of(seats), current, Reason.NONE, false, others, NOT_AGAIN);
+    private static FeedRule.Decision decide(int current, Others others, Seat... candidates) {
+        return FeedRule.decide(List.of(candidates), current, Reason.NONE, false, others, NO_RETRY);
     }
 
     @Test
-    void shouldLeaveAFeedAloneThatWorks() {
-        assertThat(decide(1, Others.NONE, data(1, HAS), data(2, HAS), own(HAS))).isInstanceOf(FeedRule.Keep.class);
-        assertThat(decide(2, Others.NONE, data(1, HAS), data(2, HAS), own(HAS)))
+    void shouldKeepAWorkingFeed() {
+        assertThat(decide(1, Others.NONE, data(1, HAS), data(2, HAS), coordinator(HAS))).isInstanceOf(FeedRule.Keep.class);
+        assertThat(decide(2, Others.NONE, data(1, HAS), data(2, HAS), coordinator(HAS)))
                 .as("the own node too")
                 .isInstanceOf(FeedRule.Keep.class);
     }
 
     @Test
     void shouldPreferDataNodes() {
-        assertThat(decide(-1, Others.NONE, own(UNASKED), data(1, LACKS), data(2, HAS)))
+        assertThat(decide(-1, Others.NONE, coordinator(UNASKED), data(1, LACKS), data(2, HAS)))
                 .satisfies(readsLike(new FeedRule.Take(2, Reason.plain("training data comes from data-2"))));
-        assertThat(decide(-1, Others.NONE, own(HAS), data(1, HAS)))
+        assertThat(decide(-1, Others.NONE, coordinator(HAS), data(1, HAS)))
                 .satisfies(readsLike(new FeedRule.Take(1, Reason.plain("training data comes from data-1"))));
-        assertThat(decide(-1, Others.NONE, data(1, ASKED), own(UNASKED)))
+        assertThat(decide(-1, Others.NONE, data(1, ASKED), coordinator(UNASKED)))
                 .satisfies(
                         readsLike(new FeedRule.Wait(Reason.plain("the run waits until data-1 has read its shards"))));
     }
 
     @Test
-    void shouldAskTheOwnNodeWhereNoDataNodeHasThem() {
-        assertThat(decide(-1, Others.NONE, own(UNASKED))).isInstanceOf(FeedRule.AskOwn.class);
-        assertThat(decide(-1, Others.MAY_COME, data(1, LACKS), own(UNASKED)))
+    void shouldAskTheCoordinatorsNodeIfNoDataNodeHasTheShards() {
+        assertThat(decide(-1, Others.NONE, coordinator(UNASKED))).isInstanceOf(FeedRule.AskOwn.class);
+        assertThat(decide(-1, Others.MAY_COME, data(1, LACKS), coordinator(UNASKED)))
                 .satisfies(readsLike(new FeedRule.AskOwn(
                         Reason.plain("no data node has the run's shards: data-1: a.bin is missing"))));
-        assertThat(decide(-1, Others.AWAITED, own(UNASKED)))
+        assertThat(decide(-1, Others.AWAITED, coordinator(UNASKED)))
                 .satisfies(readsLike(new FeedRule.Wait(Reason.plain("the run waits for data nodes to join"))));
-        assertThat(decide(-1, Others.MAY_COME, data(1, LACKS), own(HAS)))
+        assertThat(decide(-1, Others.MAY_COME, data(1, LACKS), coordinator(HAS)))
                 .satisfies(readsLike(new FeedRule.Take(1, Reason.plain("training data comes from control"))));
     }
 
     @Test
-    void shouldMoveToAnotherNodeThatHasThem() {
-        assertThat(decide(0, Others.MAY_COME, data(1, SILENT), data(2, HAS), own(HAS)))
+    void shouldFailOverToANodeWithTheShards() {
+        assertThat(decide(0, Others.MAY_COME, data(1, SILENT), data(2, HAS), coordinator(HAS)))
                 .satisfies(
                         readsLike(
                                 new FeedRule.Take(
                                         1,
                                         Reason.plain(
                                                 "data-1 does not answer; training data comes from data-2 now, which has the same shards"))));
-        assertThat(decide(0, Others.MAY_COME, data(1, BROKE), data(2, ASKED), own(HAS)))
+        assertThat(decide(0, Others.MAY_COME, data(1, BROKE), data(2, ASKED), coordinator(HAS)))
                 .as("rather than wait for one that still reads")
                 .satisfies(readsLike(new FeedRule.Take(
                         2,
@@ -81,53 +81,53 @@ class FeedRuleTest {
                                 "data-1 no longer feeds the run: a.bin is missing; training data comes from control now, which has the"
                                         + " same shards"))));
         assertThat(FeedRule.decide(
-                        List.of(data(2, HAS), own(UNASKED)),
+                        List.of(data(2, HAS), coordinator(UNASKED)),
                         -1,
                         Reason.plain("data-1 left the cluster"),
                         false,
                         Others.MAY_COME,
-                        NOT_AGAIN))
+                        NO_RETRY))
                 .satisfies(
                         readsLike(
                                 new FeedRule.Take(
                                         0,
                                         Reason.plain(
                                                 "data-1 left the cluster; training data comes from data-2 now, which has the same shards"))));
-        assertThat(decide(0, Others.MAY_COME, data(1, ASKED), data(2, HAS), own(HAS)))
+        assertThat(decide(0, Others.MAY_COME, data(1, ASKED), data(2, HAS), coordinator(HAS)))
                 .as("with an addition that the one has read and the other has not")
                 .satisfies(readsLike(new FeedRule.Take(
                         1,
                         Reason.plain(
                                 "data-1 has not opened the added shards yet; training data comes from data-2 now, which has the same"
                                         + " shards"))));
-        assertThat(decide(0, Others.MAY_COME, data(1, SILENT), own(UNASKED))).isInstanceOf(FeedRule.AskOwn.class);
+        assertThat(decide(0, Others.MAY_COME, data(1, SILENT), coordinator(UNASKED))).isInstanceOf(FeedRule.AskOwn.class);
     }
 
     @Test
-    void shouldWaitForNodesThatMayComeAndFailWhereNothingWillChange() {
-        assertThat(decide(0, Others.MAY_COME, data(1, SILENT), own(LACKS)))
+    void shouldWaitIfNodesMayJoinAndFailOtherwise() {
+        assertThat(decide(0, Others.MAY_COME, data(1, SILENT), coordinator(LACKS)))
                 .isInstanceOfSatisfying(
                         FeedRule.Wait.class, wait -> assertThat(wait.reason().english())
                                 .contains("data-1 does not answer", "control: b.bin is missing"));
-        assertThat(decide(-1, Others.MAY_COME, data(1, LACKS), own(LACKS)))
+        assertThat(decide(-1, Others.MAY_COME, data(1, LACKS), coordinator(LACKS)))
                 .satisfies(readsLike(new FeedRule.Wait(
                         Reason.plain("the run waits for a data node: no node has the run's shards: data-1: a.bin is"
                                 + " missing; control: b.bin is missing"))));
-        assertThat(decide(-1, Others.NONE, data(1, LACKS), own(LACKS)))
+        assertThat(decide(-1, Others.NONE, data(1, LACKS), coordinator(LACKS)))
                 .satisfies(readsLike(new FeedRule.Fail(Reason.plain(
                         "no node has the run's shards: data-1: a.bin is missing; control: b.bin is missing"))));
-        assertThat(decide(-1, Others.NONE, own(LACKS)))
+        assertThat(decide(-1, Others.NONE, coordinator(LACKS)))
                 .satisfies(readsLike(new FeedRule.Fail(Reason.plain("b.bin is missing"))));
-        assertThat(decide(0, Others.MAY_COME, data(1, BROKE), own(LACKS)))
+        assertThat(decide(0, Others.MAY_COME, data(1, BROKE), coordinator(LACKS)))
                 .as("a shard that was changed stops the run")
                 .isInstanceOf(FeedRule.Fail.class);
-        assertThat(decide(0, Others.MAY_COME, own(BROKE)))
+        assertThat(decide(0, Others.MAY_COME, coordinator(BROKE)))
                 .satisfies(readsLike(new FeedRule.Fail(Reason.plain("b.bin is missing"))));
     }
 
     @Test
-    void shouldAskNodesAgainThatLackShardsNowAndThenAndBeforeFailing() {
-        List<Seat> lacking = List.of(data(1, LACKS), own(LACKS));
+    void shouldRetryPeriodicallyAndBeforeFailing() {
+        List<Seat> lacking = List.of(data(1, LACKS), coordinator(LACKS));
         String nobody = "no node has the run's shards: data-1: a.bin is missing; control: b.bin is missing";
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, Others.MAY_COME, new Again(true, false)))
                 .satisfies(readsLike(
@@ -141,7 +141,7 @@ class FeedRuleTest {
                 .as("once is enough")
                 .isInstanceOf(FeedRule.Fail.class);
         assertThat(FeedRule.decide(
-                        List.of(data(1, ASKED), own(LACKS)),
+                        List.of(data(1, ASKED), coordinator(LACKS)),
                         -1,
                         Reason.NONE,
                         false,
@@ -149,7 +149,7 @@ class FeedRuleTest {
                         new Again(true, true)))
                 .as("not while one is asked")
                 .isInstanceOf(FeedRule.Wait.class);
-        assertThat(FeedRule.decide(List.of(own(BROKE)), 0, Reason.NONE, false, Others.NONE, new Again(true, true)))
+        assertThat(FeedRule.decide(List.of(coordinator(BROKE)), 0, Reason.NONE, false, Others.NONE, new Again(true, true)))
                 .as("what was there and failed")
                 .isInstanceOf(FeedRule.Fail.class);
         assertThat(FeedRule.decide(
@@ -163,12 +163,12 @@ class FeedRuleTest {
     }
 
     @Test
-    void shouldHearAllNodesBeforeARunBegins() {
-        List<Seat> seats = List.of(data(1, HAS), data(2, ASKED), own(UNASKED));
-        assertThat(FeedRule.decide(seats, -1, Reason.NONE, true, Others.MAY_COME, NOT_AGAIN))
+    void shouldWaitForAllRepliesBeforeANewRun() {
+        List<Seat> candidates = List.of(data(1, HAS), data(2, ASKED), coordinator(UNASKED));
+        assertThat(FeedRule.decide(candidates, -1, Reason.NONE, true, Others.MAY_COME, NO_RETRY))
                 .satisfies(
                         readsLike(new FeedRule.Wait(Reason.plain("the run waits until data-2 has read its shards"))));
-        assertThat(FeedRule.decide(seats, -1, Reason.NONE, false, Others.MAY_COME, NOT_AGAIN))
+        assertThat(FeedRule.decide(candidates, -1, Reason.NONE, false, Others.MAY_COME, NO_RETRY))
                 .isInstanceOf(FeedRule.Take.class);
     }
 

@@ -32,13 +32,13 @@ class ArchiveStreamTest {
         return all(archive, Container.ARCHIVE, ReadingRules.CORRECTED);
     }
 
-    private static byte[] unpacked(Path archive) throws IOException {
+    private static byte[] gunzip(Path archive) throws IOException {
         try (InputStream in = new GZIPInputStream(Files.newInputStream(archive))) {
             return in.readAllBytes();
         }
     }
 
-    private Path packed(byte[] tar) throws IOException {
+    private Path gzip(byte[] tar) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (GZIPOutputStream out = new GZIPOutputStream(bytes)) {
             out.write(tar);
@@ -47,7 +47,7 @@ class ArchiveStreamTest {
     }
 
     @Test
-    void shouldGiveTheLinesOfAllJsonlFiles() throws IOException {
+    void shouldReadTheLinesOfAllJsonlFiles() throws IOException {
         List<String> expected = new ArrayList<>(List.of("{\"a\":1}", "{\"a\":2}", "{\"a\":3}"));
         expected.addAll(Collections.nCopies(200, "{\"a\":4}"));
 
@@ -59,17 +59,17 @@ class ArchiveStreamTest {
     }
 
     @Test
-    void shouldTakeTheLengthOfAnEntryThatIsTooLongForItsHeader() throws IOException {
+    void shouldReadEntrySizeFromExtendedHeader() throws IOException {
         assertThat(texts(read(resource("size.jsonl.tar.gz"))))
                 .containsExactly("{\"a\":5}", "{\"a\":6}", "{\"b\":5}", "{\"b\":6}");
     }
 
     @Test
-    void shouldSayThatAnArchiveHoldsNoRecords() throws IOException {
+    void shouldReportArchiveWithoutRecords() throws IOException {
         assertThat(problems(read(resource("none.jsonl.tar.gz"))))
                 .containsExactly("the archive holds no file that ends in .jsonl");
         assertThat(problems(
-                        read(packed("{\"content\":\"no archive\"}\n".repeat(100).getBytes(UTF_8)))))
+                        read(gzip("{\"content\":\"no archive\"}\n".repeat(100).getBytes(UTF_8)))))
                 .containsExactly(
                         "this is not a tar archive, or it is damaged: an entry's header is invalid; the rest was not "
                                 + "read");
@@ -77,13 +77,13 @@ class ArchiveStreamTest {
 
     @Test
     void shouldKeepTheLinesBeforeTheEndOfATruncatedArchive() throws IOException {
-        byte[] tar = unpacked(resource("pax.jsonl.tar.gz"));
+        byte[] tar = gunzip(resource("pax.jsonl.tar.gz"));
         int last = 0;
         for (int i = 0; i < tar.length; i++) {
             last = tar[i] == '4' ? i : last;
         }
 
-        List<RawLine> read = read(packed(Arrays.copyOf(tar, last)));
+        List<RawLine> read = read(gzip(Arrays.copyOf(tar, last)));
 
         assertThat(problems(read)).containsExactly("the archive ends in the middle of an entry; the rest was not read");
         assertThat(read.size()).isBetween(200, 204);
@@ -92,11 +92,11 @@ class ArchiveStreamTest {
 
     @Test
     void shouldSurviveAnyFlippedByte() throws IOException {
-        byte[] tar = unpacked(resource("gnu.jsonl.tar.gz"));
+        byte[] tar = gunzip(resource("gnu.jsonl.tar.gz"));
         for (int i = 0; i < tar.length; i += 3) {
             byte[] damaged = tar.clone();
             damaged[i] ^= 0x5A;
-            assertThat(read(packed(damaged))).as("byte %d", i).hasSizeLessThan(10);
+            assertThat(read(gzip(damaged))).as("byte %d", i).hasSizeLessThan(10);
         }
     }
 }

@@ -30,7 +30,7 @@ class ArraySourceTest {
     }
 
     @Test
-    void shouldCutAnArrayIntoItsElements() throws IOException {
+    void shouldSplitArrayIntoElements() throws IOException {
         List<RawLine> read = read("\uFEFF\n [ {\"a\": \"],}\\\"[\"} ,\n [1,[2]], \"x,y\",7\t] \n");
 
         assertThat(texts(read).stream().map(String::strip))
@@ -57,16 +57,16 @@ class ArraySourceTest {
                 "[1,2] [3] | 2 | something follows the end of the array",
                 "[ | 0 | the file ends in the middle of an array",
             })
-    void shouldKeepWhatIsBeforeABreakOfTheArray(String json, int sound, String problem) throws IOException {
+    void shouldKeepElementsBeforeASyntaxError(String json, int valid, String problem) throws IOException {
         List<RawLine> read = read(json);
 
-        assertThat(read).hasSize(sound + 1);
-        assertThat(read.get(sound).problem()).startsWith(problem).endsWith("the rest was not read");
-        assertThat(read.get(sound).last()).isTrue();
+        assertThat(read).hasSize(valid + 1);
+        assertThat(read.get(valid).problem()).startsWith(problem).endsWith("the rest was not read");
+        assertThat(read.get(valid).last()).isTrue();
     }
 
     @Test
-    void shouldLoseABadElementAlone() throws IOException {
+    void shouldDropOnlyTheMalformedElement() throws IOException {
         List<RawLine> read = read("[{\"completion\" \"no colon\"},,{\"completion\":2},{" + "0".repeat(200) + "}, 9,]");
 
         assertThat(problems(read))
@@ -83,7 +83,7 @@ class ArraySourceTest {
     }
 
     @Test
-    void shouldHoldNoMoreThanTheLongestElementOfAnEndlessOne() throws IOException {
+    void shouldBoundMemoryForAHugeElement() throws IOException {
         long length = 1L << 30;
         InputStream endless = new InputStream() {
             private long left = length;
@@ -95,10 +95,10 @@ class ArraySourceTest {
 
             @Override
             public int read(byte[] into, int from, int count) {
-                int now = (int) Math.min(left, count);
-                Arrays.fill(into, from, from + now, (byte) (left == length ? '[' : '"'));
-                left -= now;
-                return now == 0 ? -1 : now;
+                int chunkSize = (int) Math.min(left, count);
+                Arrays.fill(into, from, from + chunkSize, (byte) (left == length ? '[' : '"'));
+                left -= chunkSize;
+                return chunkSize == 0 ? -1 : chunkSize;
             }
         };
 
@@ -110,11 +110,11 @@ class ArraySourceTest {
     }
 
     @Test
-    void shouldGiveUpAWholeFileByTheOriginalsRules(@TempDir Path folder) throws IOException {
+    void shouldRejectWholeFileInCompatMode(@TempDir Path folder) throws IOException {
         Path broken = folder.resolve("w.json");
         Files.writeString(broken, "[{\"completion\":\"a\"},{\"completion\" 2}]");
-        Path sound = folder.resolve("s.json");
-        Files.writeString(sound, "[{\"completion\":\"a\"},{\"completion\":NaN}]");
+        Path valid = folder.resolve("s.json");
+        Files.writeString(valid, "[{\"completion\":\"a\"},{\"completion\":NaN}]");
 
         assertThat(problems(all(broken, Container.ARRAY, ReadingRules.COMPAT)))
                 .singleElement()
@@ -131,6 +131,6 @@ class ArraySourceTest {
                 .asString()
                 .startsWith("the file is not one JSON array: Invalid UTF-32");
         assertThat(all(broken, Container.ARRAY, ReadingRules.CORRECTED)).hasSize(2);
-        assertThat(all(sound, Container.ARRAY, ReadingRules.COMPAT)).hasSize(2);
+        assertThat(all(valid, Container.ARRAY, ReadingRules.COMPAT)).hasSize(2);
     }
 }

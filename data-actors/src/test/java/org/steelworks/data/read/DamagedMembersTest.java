@@ -39,7 +39,7 @@ class DamagedMembersTest {
     @TempDir
     Path folder;
 
-    private static byte[] packed(String kind, String text) throws IOException {
+    private static byte[] compress(String kind, String text) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new CompressorStreamFactory()
                 .createCompressorOutputStream(kind.replace("bz2", "bzip2").replace("zst", "zstd"), bytes)) {
@@ -51,7 +51,7 @@ class DamagedMembersTest {
     private static List<byte[]> members(String kind, List<String> texts, String end) throws IOException {
         List<byte[]> members = new ArrayList<>();
         for (String text : texts) {
-            members.add(packed(kind, text + end));
+            members.add(compress(kind, text + end));
         }
         return members;
     }
@@ -64,7 +64,7 @@ class DamagedMembersTest {
         return all(file, container, ReadingRules.CORRECTED);
     }
 
-    private static List<String> sound(List<RawLine> records) {
+    private static List<String> validTexts(List<RawLine> records) {
         return texts(records.stream().filter(line -> line.problem().isEmpty()).toList());
     }
 
@@ -75,7 +75,7 @@ class DamagedMembersTest {
 
     @Test
     void shouldLoseOnlyTheDamagedGzipMemberWhereverItIsDamaged() throws IOException {
-        int length = packed("gz", LINES.get(2) + "\n").length;
+        int length = compress("gz", LINES.get(2) + "\n").length;
         // Bytes 3 to 9 are flags, the time and the system, which no checksum covers.
         for (int at : IntStream.range(0, length).filter(i -> i < 3 || i > 9).toArray()) {
             List<byte[]> members = members("gz", LINES, "\n");
@@ -83,7 +83,7 @@ class DamagedMembersTest {
 
             List<RawLine> read = read("a.jsonl.gz", members);
 
-            assertThat(sound(read))
+            assertThat(validTexts(read))
                     .as("byte %d", at)
                     .containsExactly(LINES.get(0), LINES.get(1), LINES.get(3), LINES.get(4));
             assertThat(problems(read)).singleElement().asString().contains("is damaged", "reading continued at byte");
@@ -98,7 +98,7 @@ class DamagedMembersTest {
 
         List<RawLine> read = read("a.jsonl.gz", members);
 
-        assertThat(sound(read)).containsExactly("one");
+        assertThat(validTexts(read)).containsExactly("one");
         assertThat(problems(read)).singleElement().asString().endsWith("the rest was not read");
     }
 
@@ -110,7 +110,7 @@ class DamagedMembersTest {
 
         List<RawLine> read = read("a.json." + kind, members);
 
-        assertThat(sound(read)).containsExactly(LINES.get(0));
+        assertThat(validTexts(read)).containsExactly(LINES.get(0));
         assertThat(problems(read)).singleElement().asString().contains("the compressed data is damaged");
     }
 
@@ -158,7 +158,7 @@ class DamagedMembersTest {
     void shouldReadACrawledPageWithoutContentLength() throws IOException {
         String response = "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nConnection: close\r\n\r\n<p>Coal";
 
-        assertThat(sound(read("a.warc.gz", List.of(packed("gz", record("response", "application/http", response))))))
+        assertThat(validTexts(read("a.warc.gz", List.of(compress("gz", record("response", "application/http", response))))))
                 .containsExactly("Coal");
     }
 
@@ -173,11 +173,11 @@ class DamagedMembersTest {
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void shouldReadDeflatedPagesAndReportTruncatedOnes() throws IOException {
-        byte[] zlib = packed("deflate", "<p>Coal");
+        byte[] zlib = compress("deflate", "<p>Coal");
         byte[] raw = Arrays.copyOfRange(zlib, 2, zlib.length - 4);
 
         for (byte[] body : List.of(zlib, raw)) {
-            assertThat(sound(crawled("Content-Encoding: deflate", body))).containsExactly("Coal");
+            assertThat(validTexts(crawled("Content-Encoding: deflate", body))).containsExactly("Coal");
             assertThat(problems(crawled("Content-Encoding: Deflate", Arrays.copyOf(body, 5))))
                     .singleElement()
                     .asString()
@@ -200,7 +200,7 @@ class DamagedMembersTest {
 
         List<RawLine> read = read("a.wet.gz", members);
 
-        assertThat(sound(read)).containsExactly("Ingot 0", "Ingot 3", "Ingot 5");
+        assertThat(validTexts(read)).containsExactly("Ingot 0", "Ingot 3", "Ingot 5");
         assertThat(problems(read)).hasSize(4);
         assertThat(problems(read(
                         "b.wet",

@@ -39,10 +39,10 @@ import org.steelworks.data.read.record.TextField;
 /** Properties that every raw format must satisfy, even on corrupt files. New formats are covered automatically. */
 final class EveryRawReaderTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int LONGEST = 5000;
+    private static final int MAX_RECORD_BYTES = 5000;
 
     /** The keys of objects nested in a record's lists. */
-    private static final List<String> INNER =
+    private static final List<String> NESTED_KEYS =
             List.of("title", "content", "from", "value", "human", "assistant", "upvotes", "text");
 
     private static final List<String> WORDS =
@@ -57,41 +57,41 @@ final class EveryRawReaderTest {
 
     @ParameterizedTest
     @MethodSource("decided")
-    void shouldMakeATextOrAReasonOfEveryRecord(RawFormat format) {
-        AtomicReference<String> at = new AtomicReference<>();
+    void shouldReturnTextOrRejectionReasonForEveryRecord(RawFormat format) {
+        AtomicReference<String> context = new AtomicReference<>();
         int[] texts = {0};
         assertTimeoutPreemptively(
                 Duration.ofSeconds(60),
                 () -> {
                     for (int round = 0; round < 600; round++) {
                         Random random = new Random(round);
-                        at.set(format + ", round " + round);
+                        context.set(format + ", round " + round);
                         byte[] record = record(format, random);
                         for (ReadingRules rules : ReadingRules.values()) {
                             RawParser parser = format.parser(rules, TextField.TEXT);
                             RawRecord read = parser.parse(new RawLine(1 + round % 2, 0, record, "", false));
-                            check(read, at.get());
+                            check(read, context.get());
                             texts[0] += read instanceof RawRecord.Text ? 1 : 0;
                             assertThat(parser.parse(new RawLine(1 + round % 2, 0, record.clone(), "", false)))
-                                    .as(at.get())
+                                    .as(context.get())
                                     .isEqualTo(read);
                         }
                     }
                 },
-                at::get);
+                context::get);
         // Make sure that the test also covers accepted records.
         assertThat(texts[0]).isGreaterThan(10);
     }
 
-    private static void check(RawRecord read, String at) {
+    private static void check(RawRecord read, String context) {
         if (read instanceof RawRecord.Text text) {
-            assertThat(new String(text.text().getBytes(UTF_8), UTF_8)).as(at).isEqualTo(text.text());
+            assertThat(new String(text.text().getBytes(UTF_8), UTF_8)).as(context).isEqualTo(text.text());
         } else if (read instanceof RawRecord.Skipped skipped) {
-            assertThat(skipped.reason()).as(at).isNotEmpty();
+            assertThat(skipped.reason()).as(context).isNotEmpty();
         } else if (read instanceof RawRecord.Malformed malformed) {
-            assertThat(malformed.reason()).as(at).isNotEmpty();
+            assertThat(malformed.reason()).as(context).isNotEmpty();
         } else {
-            assertThat(read).as(at).isInstanceOf(RawRecord.NoText.class);
+            assertThat(read).as(context).isInstanceOf(RawRecord.NoText.class);
         }
     }
 
@@ -125,7 +125,7 @@ final class EveryRawReaderTest {
             ArrayNode items = record.putArray(key);
             for (int i = random.nextInt(4); i > 0; i--) {
                 ObjectNode item = items.addObject();
-                for (String inner : INNER) {
+                for (String inner : NESTED_KEYS) {
                     if (random.nextInt(10) > 0) {
                         putValue(item, inner, random, depth + 1);
                     }
@@ -140,7 +140,7 @@ final class EveryRawReaderTest {
 
     @ParameterizedTest
     @EnumSource(ReadingRules.class)
-    void shouldGiveTheSameRecordsHoweverTheFileIsCut(ReadingRules rules) throws IOException {
+    void shouldReadSameRecordsForAnySplit(ReadingRules rules) throws IOException {
         for (int round = 0; round < 60; round++) {
             Random random = new Random(round);
             byte[] content = lines(random);
@@ -149,23 +149,23 @@ final class EveryRawReaderTest {
             List<String> parts = new ArrayList<>();
             for (long from = 0; from < content.length; ) {
                 long to = Math.min(content.length, from + 1 + random.nextInt(300));
-                read(file, Container.LINES, rules, from, to).forEach(line -> parts.add(described(line)));
+                read(file, Container.LINES, rules, from, to).forEach(line -> parts.add(describe(line)));
                 from = to;
             }
             assertThat(parts)
                     .as("round %d", round)
-                    .isEqualTo(whole.stream().map(EveryRawReaderTest::described).toList());
+                    .isEqualTo(whole.stream().map(EveryRawReaderTest::describe).toList());
         }
     }
 
-    private static String described(RawLine line) {
+    private static String describe(RawLine line) {
         return new String(line.bytes(), UTF_8) + line.problem();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a.jsonl", "a.jsonl.gz", "a.jsonl.zst", "a.jsonl.tar.gz", "a.parquet"})
-    void shouldReadDamagedFilesToAnEnd(String name) throws IOException {
-        AtomicReference<String> at = new AtomicReference<>();
+    void shouldTerminateOnCorruptFiles(String name) throws IOException {
+        AtomicReference<String> context = new AtomicReference<>();
         assertTimeoutPreemptively(
                 Duration.ofSeconds(60),
                 () -> {
@@ -174,20 +174,20 @@ final class EveryRawReaderTest {
                         Path file = Files.write(folder.resolve(name), damaged(name, random));
                         for (Container container : containers(name)) {
                             for (ReadingRules rules : ReadingRules.values()) {
-                                at.set(name + " as " + container + ", " + rules + ", round " + round);
+                                context.set(name + " as " + container + ", " + rules + ", round " + round);
                                 for (RawLine line : read(file, container, rules, 0, Long.MAX_VALUE)) {
-                                    assertThat(line.bytes().length).as(at.get()).isLessThanOrEqualTo(LONGEST);
+                                    assertThat(line.bytes().length).as(context.get()).isLessThanOrEqualTo(MAX_RECORD_BYTES);
                                     check(
                                             RawFormat.JSONL
                                                     .parser(rules, TextField.TEXT)
                                                     .parse(line),
-                                            at.get());
+                                            context.get());
                                 }
                             }
                         }
                     }
                 },
-                at::get);
+                context::get);
     }
 
     private static List<Container> containers(String name) {
@@ -205,7 +205,7 @@ final class EveryRawReaderTest {
                         file.getFileName().toString(),
                         container,
                         List.of("text"),
-                        new Reading(from, to, LONGEST, rules))
+                        new Reading(from, to, MAX_RECORD_BYTES, rules))
                 .records());
     }
 

@@ -24,8 +24,8 @@ class LineSourceTest {
         return lines;
     }
 
-    private static LineSource whole(String text, int longest, boolean reportBlank) {
-        return new LineSource(new ByteArrayInputStream(text.getBytes(UTF_8)), 0, Long.MAX_VALUE, longest, reportBlank);
+    private static LineSource whole(String text, int maxBytes, boolean reportBlank) {
+        return new LineSource(new ByteArrayInputStream(text.getBytes(UTF_8)), 0, Long.MAX_VALUE, maxBytes, reportBlank);
     }
 
     private static List<String> texts(List<RawLine> lines) {
@@ -42,14 +42,14 @@ class LineSourceTest {
     }
 
     @Test
-    void shouldReportBlankLinesWhereTheyEndAFile() throws IOException {
+    void shouldReportBlankLinesIfRequested() throws IOException {
         List<RawLine> lines = read(whole("a\n\nb\n", 100, true));
 
         assertThat(lines).extracting(RawLine::problem).containsExactly("", "the line is blank", "");
     }
 
     @Test
-    void shouldPassOverALineThatIsTooLongAndGoOn() throws IOException {
+    void shouldSkipOversizedLineAndContinue() throws IOException {
         List<RawLine> lines = read(whole("12345\n123456\n" + "x".repeat(200_000) + "\nok", 5, false));
 
         assertThat(lines)
@@ -59,7 +59,7 @@ class LineSourceTest {
     }
 
     @Test
-    void shouldHoldNoMoreThanTheLongestLineOfAnEndlessOne() throws IOException {
+    void shouldBoundMemoryForAHugeLine() throws IOException {
         long length = 3L << 30;
         InputStream endless = new InputStream() {
             private long left = length;
@@ -71,10 +71,10 @@ class LineSourceTest {
 
             @Override
             public int read(byte[] into, int from, int count) {
-                int now = (int) Math.min(left, count);
-                left -= now;
-                Arrays.fill(into, from, from + now, (byte) 'z');
-                return now == 0 ? -1 : now;
+                int chunkSize = (int) Math.min(left, count);
+                left -= chunkSize;
+                Arrays.fill(into, from, from + chunkSize, (byte) 'z');
+                return chunkSize == 0 ? -1 : chunkSize;
             }
         };
 
@@ -86,7 +86,7 @@ class LineSourceTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void shouldGiveEveryLineToExactlyOneOfTheRangesOfAFile(long seed) throws IOException {
+    void shouldAssignEveryLineToExactlyOneRange(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         StringBuilder text = new StringBuilder();
         String[] ends = {"\n", "\n", "\r\n", "\r", "\n\n"};
@@ -103,7 +103,7 @@ class LineSourceTest {
                 int end = Math.min(bytes.length, start + length);
                 int from = Math.max(0, start - 1);
                 InputStream in = new ByteArrayInputStream(bytes, from, bytes.length - from);
-                long skipped = start == 0 ? 0 : RawFile.skipToBorder(in, end - start + 1L) - 1;
+                long skipped = start == 0 ? 0 : RawFile.skipToBoundary(in, end - start + 1L) - 1;
                 LineSource source = new LineSource(in, start + skipped, end, 100, false);
                 found.addAll(texts(read(source)));
                 lines += source.lines();

@@ -23,7 +23,7 @@ class ParagraphSourceTest {
     }
 
     @Test
-    void shouldMakeADocumentOfTheLinesBetweenBlankOnes() throws IOException {
+    void shouldSplitDocumentsAtBlankLines() throws IOException {
         List<RawLine> read = read("\uFEFF\n\n\u3000\n\none\r\ntwo\n \t\n\n\nthree\rfour \nfünf");
 
         assertThat(read.stream().map(PARSER::parse))
@@ -35,7 +35,7 @@ class ParagraphSourceTest {
     }
 
     @Test
-    void shouldSayWhereADocumentBegins() throws IOException {
+    void shouldReportStartLineOfEachDocument() throws IOException {
         List<RawLine> read = read("a\nb\n\n\nc\n\nd\n");
 
         assertThat(read).extracting(RawLine::number).containsExactly(1L, 5L, 7L);
@@ -43,7 +43,7 @@ class ParagraphSourceTest {
     }
 
     @Test
-    void shouldNotReadMoreOfADocumentThanTheLongest() throws IOException {
+    void shouldRejectOversizedDocuments() throws IOException {
         List<RawLine> read = read("line of ten\n".repeat(5_000) + "\nsound\n\n" + "x".repeat(300) + "\nsame\n\nlast");
 
         assertThat(problems(read))
@@ -58,7 +58,7 @@ class ParagraphSourceTest {
     }
 
     @Test
-    void shouldRefuseWhatIsNotUtf8() {
+    void shouldRejectInvalidUtf8() {
         RawLine latin = new RawLine(1, 0, new byte[] {'c', 'a', 'f', (byte) 0xE9}, "", false);
 
         assertThat(PARSER.parse(latin))

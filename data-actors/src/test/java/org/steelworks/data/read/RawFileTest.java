@@ -28,11 +28,11 @@ class RawFileTest {
 
     private Path file(String name, byte[] content) throws IOException {
         Path file = folder.resolve(name);
-        Files.write(file, packed(name, content));
+        Files.write(file, compress(name, content));
         return file;
     }
 
-    private static byte[] packed(String name, byte[] content) throws IOException {
+    private static byte[] compress(String name, byte[] content) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = name.endsWith(".gz") ? new GZIPOutputStream(bytes) : new ZstdOutputStream(bytes)) {
             out.write(content);
@@ -44,7 +44,7 @@ class RawFileTest {
         List<RawLine> lines = new ArrayList<>();
         String name = file.getFileName().toString();
         try (LineSource source =
-                new LineSource(RawFile.unpacked(name, RawFile.open(file, 0)), 0, Long.MAX_VALUE, 1 << 20, false)) {
+                new LineSource(RawFile.decompressed(name, RawFile.open(file, 0)), 0, Long.MAX_VALUE, 1 << 20, false)) {
             for (RawLine line = source.next(); line != null; line = source.next()) {
                 lines.add(line);
             }
@@ -73,7 +73,7 @@ class RawFileTest {
     }
 
     @Test
-    void shouldTellOfASecondFileInAZipArchive() throws IOException {
+    void shouldReportSecondFileInZipArchive() throws IOException {
         List<RawLine> lines = read(zipped("a.jsonl", "b.jsonl"));
 
         assertThat(lines).hasSize(2);
@@ -84,7 +84,7 @@ class RawFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a.jsonl.gz", "a.jsonl.zst"})
-    void shouldReportDamageAtItsLineAndKeepWhatWasBeforeIt(String name) throws IOException {
+    void shouldReportCorruptionAndKeepEarlierLines(String name) throws IOException {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < 40_000; i++) {
             text.append(i * 7919L % 100_003).append(" line\n");
@@ -103,7 +103,7 @@ class RawFileTest {
     }
 
     @Test
-    void shouldReportAFileThatIsNotWhatItsNameSays() throws IOException {
+    void shouldReportFileWithWrongExtension() throws IOException {
         Path file = folder.resolve("plain.jsonl.gz");
         Files.writeString(file, "{\"text\": \"plain\"}\n");
 
@@ -115,7 +115,7 @@ class RawFileTest {
     }
 
     @Test
-    void shouldStopReadingAFileThatUnpacksToFarMoreThanText() throws IOException {
+    void shouldStopReadingADecompressionBomb() throws IOException {
         Path file = folder.resolve("bomb.jsonl.gz");
         byte[] line = ("{\"text\": \"" + "0".repeat(65_000) + "\"}\n").getBytes(UTF_8);
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file), 1 << 16)) {
@@ -127,7 +127,7 @@ class RawFileTest {
         long lines = 0;
         String problem = "";
         try (LineSource source = new LineSource(
-                RawFile.unpacked("bomb.jsonl.gz", RawFile.open(file, 0)), 0, Long.MAX_VALUE, 1 << 20, false)) {
+                RawFile.decompressed("bomb.jsonl.gz", RawFile.open(file, 0)), 0, Long.MAX_VALUE, 1 << 20, false)) {
             for (RawLine read = source.next(); read != null; read = source.next()) {
                 lines++;
                 problem = read.problem();

@@ -50,7 +50,7 @@ class RawGoldenTest {
         "wiki,wiki_cn,wiki_cn",
         "starcoder,starcode,starcode"
     })
-    void shouldWriteTheBytesThatTheOriginalWrites(String format, String input, String output) throws Exception {
+    void shouldMatchSteelLlmByteForByte(String format, String input, String output) throws Exception {
         String set = "processed_" + output;
         PrepareReport report = convert(format, input, set, ReadingRules.COMPAT);
 
@@ -74,7 +74,7 @@ class RawGoldenTest {
         "auto,firefly,firefly",
         "auto,baidu_QA,baidu_QA"
     })
-    void shouldWriteTheSameWhereTheOriginalHasNoFault(String format, String input, String output) throws Exception {
+    void shouldMatchSteelLlmInCorrectedModeIfNoBugApplies(String format, String input, String output) throws Exception {
         String set = "processed_" + output;
         convert(format, input, set, ReadingRules.CORRECTED);
 

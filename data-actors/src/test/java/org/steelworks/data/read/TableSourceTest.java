@@ -56,10 +56,10 @@ class TableSourceTest {
         return "row " + row + ", invented text: 山水 \"quoted\"\\ \n\ttab \1 end";
     }
 
-    private Path damaged(String name, int at, String by) throws IOException {
+    private Path damaged(String name, int at, String replacement) throws IOException {
         byte[] bytes = Files.readAllBytes(resource(name));
-        byte[] put = by.getBytes(UTF_8);
-        System.arraycopy(put, 0, bytes, at, put.length);
+        byte[] replacementBytes = replacement.getBytes(UTF_8);
+        System.arraycopy(replacementBytes, 0, bytes, at, replacementBytes.length);
         return Files.write(folder.resolve("damaged.parquet"), bytes);
     }
 
@@ -124,7 +124,7 @@ class TableSourceTest {
     }
 
     @Test
-    void shouldKnowATableOfConversations() throws IOException {
+    void shouldDetectTableOfConversations() throws IOException {
         Path table = resource(PLAIN).resolveSibling("../tuning/infinity.parquet");
         RawFormat format = FormatDetection.ofColumns(
                         FormatDetection.columns(table).orElseThrow(), TextField.TEXT)
@@ -142,13 +142,13 @@ class TableSourceTest {
     }
 
     @Test
-    void shouldReadTheWantedColumnsAlone() throws IOException {
+    void shouldReadOnlyRequestedColumns() throws IOException {
         assertThat(texts(all(resource(PLAIN), Container.TABLE, ReadingRules.CORRECTED, "n", "none")))
                 .startsWith("{\"n\":0}", "{\"n\":1}");
     }
 
     @Test
-    void shouldGiveEveryRowGroupToExactlyOneOfTheRangesOfAFile() throws IOException {
+    void shouldAssignEveryRowGroupToExactlyOneRange() throws IOException {
         Path file = resource("text-zstd-v1.parquet");
         List<String> whole = texts(all(file, Container.TABLE, ReadingRules.CORRECTED, COLUMNS));
         long bytes = Files.size(file);
@@ -164,7 +164,7 @@ class TableSourceTest {
     }
 
     @Test
-    void shouldSayOnceWhyNothingOfATableCanBeRead() throws IOException {
+    void shouldReportUnreadableTableOnce() throws IOException {
         byte[] whole = Files.readAllBytes(resource(PLAIN));
         Path cut = Files.write(folder.resolve("cut.parquet"), Arrays.copyOf(whole, whole.length / 2));
 
@@ -183,7 +183,7 @@ class TableSourceTest {
     }
 
     @Test
-    void shouldLoseTheRestOfADamagedRowGroupAlone() throws IOException {
+    void shouldDropOnlyTheRestOfACorruptRowGroup() throws IOException {
         Path file = damaged(PLAIN, find(PLAIN, "row 20"), "ROW");
 
         List<RawLine> read = all(file, Container.TABLE, ReadingRules.CORRECTED, "text", "n");
@@ -198,7 +198,7 @@ class TableSourceTest {
     }
 
     @Test
-    void shouldGiveUpAWholeTableByTheOriginalsRules() throws IOException {
+    void shouldRejectWholeTableInCompatMode() throws IOException {
         Path file = damaged(PLAIN, find(PLAIN, "row 20"), "ROW");
 
         assertThat(all(file, Container.TABLE, ReadingRules.COMPAT, "text", "n"))
@@ -209,7 +209,7 @@ class TableSourceTest {
     }
 
     @Test
-    void shouldNameACodecThatItLacks() throws IOException {
+    void shouldReportUnsupportedCodec() throws IOException {
         assertThat(problems(all(resource("text-lz4.parquet"), Container.TABLE, ReadingRules.CORRECTED, "text")))
                 .first()
                 .asString()
@@ -217,7 +217,7 @@ class TableSourceTest {
     }
 
     @Test
-    void shouldPassOverARowThatIsTooLong() throws IOException {
+    void shouldSkipOversizedRow() throws IOException {
         Reading reading = Reading.whole(4, ReadingRules.CORRECTED);
         List<RawLine> read =
                 all(OpenRecords.open(resource(PLAIN), PLAIN, Container.TABLE, List.of("text", "n"), reading)
@@ -247,7 +247,7 @@ class TableSourceTest {
 
     private Path withFooter(byte[] footer) throws IOException {
         ByteBuffer file = ByteBuffer.allocate(footer.length + 12).order(ByteOrder.LITTLE_ENDIAN);
-        file.put(Container.TABLE_MARK).put(footer).putInt(footer.length).put(Container.TABLE_MARK);
+        file.put(Container.PARQUET_MAGIC).put(footer).putInt(footer.length).put(Container.PARQUET_MAGIC);
         return Files.write(folder.resolve("footer.parquet"), file.array());
     }
 

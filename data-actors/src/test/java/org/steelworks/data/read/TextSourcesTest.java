@@ -39,7 +39,7 @@ class TextSourcesTest {
     }
 
     @Test
-    void shouldCutOutTheFewLinesThatAreNoText() throws IOException {
+    void shouldRemoveAFewInvalidLines() throws IOException {
         ByteArrayOutputStream novel = new ByteArrayOutputStream();
         for (int line = 1; line <= 40; line++) {
             novel.writeBytes(("第" + line + "行").getBytes(UTF_8));
@@ -60,7 +60,7 @@ class TextSourcesTest {
     }
 
     @Test
-    void shouldLeaveADocumentWholeWhereMuchOfItIsNoText() throws IOException {
+    void shouldLeaveDocumentUnchangedIfManyLinesAreInvalid() throws IOException {
         byte[] gbk = "第一行\n第二行\nthird\n".getBytes(Charset.forName("GBK"));
 
         assertThat(RecordSources.all(new DocumentSource(new ByteArrayInputStream(gbk), 1 << 20, 10_000)))
@@ -69,7 +69,7 @@ class TextSourcesTest {
     }
 
     @Test
-    void shouldCutALongOneBehindParagraphsElseLinesElseSentences() throws IOException {
+    void shouldSplitAtParagraphsThenLinesThenSentences() throws IOException {
         assertThat(documents("aaaa\nbb\n\ncc\ndd", 12)).containsExactly("aaaa\nbb\n\n", "cc\ndd");
         assertThat(documents("一二三四五\n六七八九十", 8)).containsExactly("一二三四五\n", "六七八九十");
         assertThat(documents("一二三四。五六七八九", 8)).containsExactly("一二三四。", "五六七八九");
@@ -77,7 +77,7 @@ class TextSourcesTest {
     }
 
     @Test
-    void shouldLoseNothingHoweverItCuts() throws IOException {
+    void shouldLoseNoTextWhenSplitting() throws IOException {
         Random random = new Random(11);
         for (int round = 0; round < 200; round++) {
             StringBuilder text = new StringBuilder();
@@ -119,7 +119,7 @@ class TextSourcesTest {
     }
 
     @Test
-    void shouldPassOverBlanksThatAreTypedBehindSeparators() throws IOException {
+    void shouldSkipSpacesAfterSeparators() throws IOException {
         assertThat(texts(SheetSource.csv(bytes("id, text\n1, \"a, b\"\n2, c\n"), TableLayout.ofTexts(List.of()), 1000)))
                 .containsExactly("{\"id\":\"1\",\"text\":\"a, b\"}", "{\"id\":\"2\",\"text\":\"c\"}");
     }
@@ -144,7 +144,7 @@ class TextSourcesTest {
     }
 
     @Test
-    void shouldTakeFromAPageWhatAReaderSees() {
+    void shouldExtractVisibleTextOfAPage() {
         String page =
                 """
                 <!doctype html><html><head><title>Spring</title><style>p {color: red}</style></head>

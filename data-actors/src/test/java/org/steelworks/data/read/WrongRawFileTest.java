@@ -45,9 +45,9 @@ import org.tukaani.xz.XZOutputStream;
 @ExtendWith(SeedExtension.class)
 @Faults(53)
 class WrongRawFileTest implements Fuzzed {
-    private static final int LONGEST = 1 << 16;
+    private static final int MAX_RECORD_BYTES = 1 << 16;
     /** A 64 KiB file can decompress to a million lines, and each line allocates a short-lived error record. */
-    private static final long MOST_MEMORY = 4L << 30;
+    private static final long MAX_ALLOCATED_BYTES = 4L << 30;
 
     private static final String LINES =
             """
@@ -96,8 +96,8 @@ class WrongRawFileTest implements Fuzzed {
 
     @ParameterizedTest
     @MethodSource("names")
-    void shouldReadAnyBytesToAnEnd(String name, Random random) throws Exception {
-        inputs(folder, name).give(100, random);
+    void shouldTerminateOnAnyInput(String name, Random random) throws Exception {
+        inputs(folder, name).run(100, random);
     }
 
     @Override
@@ -115,7 +115,7 @@ class WrongRawFileTest implements Fuzzed {
         return new WrongInputs(
                 samples(name),
                 null,
-                MOST_MEMORY,
+                MAX_ALLOCATED_BYTES,
                 input -> read(Files.write(folder.resolve(name), name.equals(PARTS) ? zipped(input) : input), name));
     }
 
@@ -131,7 +131,7 @@ class WrongRawFileTest implements Fuzzed {
                     container == Container.TABLE ? FormatDetection.columns(file).orElse(List.of("text")) : List.of();
             RawParser parser = (format == RawFormat.AUTO ? RawFormat.RECORDS : format).parser(rules, TextField.TEXT);
             for (RawLine line :
-                    RecordSources.all(OpenRecords.open(file, name, container, columns, Reading.whole(LONGEST, rules))
+                    RecordSources.all(OpenRecords.open(file, name, container, columns, Reading.whole(MAX_RECORD_BYTES, rules))
                             .records())) {
                 parser.parse(line);
             }
@@ -176,13 +176,13 @@ class WrongRawFileTest implements Fuzzed {
                     default -> LINES;
                 };
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
-        try (OutputStream out = packing(name, packed)) {
+        try (OutputStream out = compressor(name, packed)) {
             out.write(text.getBytes(UTF_8));
         }
         return List.of(packed.toByteArray());
     }
 
-    private static OutputStream packing(String name, OutputStream out) throws IOException {
+    private static OutputStream compressor(String name, OutputStream out) throws IOException {
         return switch (name.substring(name.lastIndexOf('.'))) {
             case ".gz" -> new GZIPOutputStream(out);
             case ".zst" -> new ZstdOutputStream(out);

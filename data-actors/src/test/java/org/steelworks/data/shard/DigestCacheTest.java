@@ -122,7 +122,7 @@ class DigestCacheTest {
     }
 
     @Test
-    void shouldReadOnAfterANewLinkButNotAfterAHiddenWrite() throws IOException {
+    void shouldKeepReadingAfterANewLinkButNotAfterAHiddenWrite() throws IOException {
         Path file = settled(ShardFiles.counting(folder.resolve("a.bin"), TokenType.INT32, 0, 10));
         ShardFile shard = ShardFile.open(cache().entry(file), 5, bytes -> {});
         settled(Files.createLink(folder.resolve("link"), file));

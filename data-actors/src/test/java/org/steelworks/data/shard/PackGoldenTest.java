@@ -40,7 +40,7 @@ class PackGoldenTest {
                 "sky_missing_key_p1",
                 "sky_bigchunk_p1"
             })
-    void shouldWriteTheOriginalsBytes(String name) throws IOException {
+    void shouldWriteTheSameBytesAsSteelLlm(String name) throws IOException {
         JsonNode golden = Goldens.json(OPEN + name + ".json");
 
         PackReport report = PackRun.run(spec(golden, 2), p -> {});
@@ -61,14 +61,14 @@ class PackGoldenTest {
     }
 
     @Test
-    void shouldReportWhatTheOriginalLost() throws IOException {
+    void shouldReportTheRowsThatSteelLlmLoses() throws IOException {
         PackReport bad = PackRun.run(spec(Goldens.json(OPEN + "wanjuan_badrow_p1.json"), 1), p -> {});
         assertThat(bad.firstRejects()).anyMatch(r -> r.line() == 6 && r.reason().contains("neither 'content' nor"));
         assertThat(bad.firstRejects()).anyMatch(r -> r.reason().contains("1 accepted rows before it"));
     }
 
     @Test
-    void shouldReadTheOriginalsBlocks() throws IOException {
+    void shouldReadSteelLlmsBlocks() throws IOException {
         JsonNode golden = Goldens.json(OPEN + "chat_p1.json");
         for (JsonNode bin : golden.path("bins")) {
             Path file = Goldens.path(OPEN + "chat_p1/" + bin.path("file").textValue());

@@ -16,22 +16,22 @@ class ShardCopiesTest {
 
     @Test
     void shouldLookInTheCopyOfTheClosestFolder() {
-        assertThat(COPIES.here(Path.of("/corpus/text/s.bin"))).isEqualTo(Path.of("/ssd/a/text/s.bin"));
-        assertThat(COPIES.here(Path.of("/corpus/code/s.bin"))).isEqualTo(Path.of("/ssd/b/s.bin"));
-        assertThat(COPIES.here(Path.of("/corpus"))).isEqualTo(Path.of("/ssd/a"));
-        assertThat(COPIES.here(Path.of("/corpus/../corpus/code"))).isEqualTo(Path.of("/ssd/b"));
-        assertThat(COPIES.here(Path.of("/corpus-2/s.bin"))).isEqualTo(Path.of("/corpus-2/s.bin"));
-        assertThat(ShardCopies.NONE.here(Path.of("/corpus"))).isEqualTo(Path.of("/corpus"));
+        assertThat(COPIES.localPath(Path.of("/corpus/text/s.bin"))).isEqualTo(Path.of("/ssd/a/text/s.bin"));
+        assertThat(COPIES.localPath(Path.of("/corpus/code/s.bin"))).isEqualTo(Path.of("/ssd/b/s.bin"));
+        assertThat(COPIES.localPath(Path.of("/corpus"))).isEqualTo(Path.of("/ssd/a"));
+        assertThat(COPIES.localPath(Path.of("/corpus/../corpus/code"))).isEqualTo(Path.of("/ssd/b"));
+        assertThat(COPIES.localPath(Path.of("/corpus-2/s.bin"))).isEqualTo(Path.of("/corpus-2/s.bin"));
+        assertThat(ShardCopies.NONE.localPath(Path.of("/corpus"))).isEqualTo(Path.of("/corpus"));
     }
 
     @Test
-    void shouldRefusePathsThatDependOnWhereTheNodeWasStarted() {
+    void shouldRejectRelativePaths() {
         assertThatThrownBy(() -> new ShardCopies.Copy(Path.of("corpus"), Path.of("/ssd")))
                 .hasMessageContaining("must be absolute");
     }
 
     @Test
-    void shouldNameWhatTwoNodesHaveDifferently() {
+    void shouldNameTheShardsThatDifferBetweenNodes() {
         ListedShard a = new ListedShard("s/a.bin", new ShardEntry("aa".repeat(32), 4));
         ListedShard b = new ListedShard("s/b.bin", new ShardEntry("bb".repeat(32), 4));
         ListedShard changed = new ListedShard("s/b.bin", new ShardEntry("cc".repeat(32), 4));

@@ -75,7 +75,7 @@ class ShardSetTest {
     }
 
     @Test
-    void shouldPassOverAShardOfPaddingAndSaySo() throws IOException {
+    void shouldSkipAndReportAPaddingOnlyShard() throws IOException {
         ShardFiles.counting(folder.resolve("d/a.bin"), TokenType.INT32, 100, 8);
         ShardFiles.of(folder.resolve("d/b.bin"), TokenType.INT32, PAD, PAD, PAD, PAD);
         try (ShardSet set = ShardSet.open(List.of(folder.resolve("d")), BLOCKS_OF_4)) {

@@ -54,7 +54,7 @@ final class AlteredUtf8 {
         int length = 0;
         for (int i = 0; i < bytes.length; i++) {
             out[length++] = bytes[i];
-            if (at(bytes, i) == 0xC3 && at(bytes, i + 1) == ' ' && !goesOn(bytes, i + 2)) {
+            if (at(bytes, i) == 0xC3 && at(bytes, i + 1) == ' ' && !continuesWord(bytes, i + 2)) {
                 out[length++] = (byte) 0xA0;
                 out[length++] = ' ';
                 i++;
@@ -63,7 +63,7 @@ final class AlteredUtf8 {
         return Arrays.copyOf(out, length);
     }
 
-    private static boolean goesOn(byte[] bytes, int at) {
+    private static boolean continuesWord(byte[] bytes, int at) {
         for (byte[] ending : A_GRAVE_WORD_ENDINGS) {
             int to = at + ending.length;
             if (to <= bytes.length && Arrays.equals(bytes, at, to, ending, 0, ending.length)) {

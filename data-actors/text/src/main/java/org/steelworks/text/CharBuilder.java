@@ -30,9 +30,9 @@ public final class CharBuilder {
         size += text.length();
     }
 
-    private void grow(int more) {
-        if (chars.length - size < more) {
-            chars = Arrays.copyOf(chars, Math.max(chars.length + (chars.length >> 1), size + more));
+    private void grow(int extraChars) {
+        if (chars.length - size < extraChars) {
+            chars = Arrays.copyOf(chars, Math.max(chars.length + (chars.length >> 1), size + extraChars));
         }
     }
 

@@ -15,7 +15,7 @@ final class CharacterRepair {
     /** All of these repairs. */
     static final CharacterRepair ALL = new CharacterRepair(false);
     /** Keeps full-width punctuation and curly quotes. Full-width letters and digits are still normalized. */
-    static final CharacterRepair BUT_PUNCTUATION = new CharacterRepair(true);
+    static final CharacterRepair KEEP_PUNCTUATION = new CharacterRepair(true);
 
     /**
      * The replacement of each character, or null if it is unchanged. Later fixes are applied on top of earlier ones.

@@ -17,7 +17,7 @@ public final class ChineseConversion {
      * with the character, or if the character or its replacement is outside the BMP. NUL is free for this, because the
      * text is truncated there.
      */
-    private static final char LOOK_CLOSER = 0;
+    private static final char USE_ENTRIES = 0;
 
     private final char[] single = new char[0x10000];
     /** The entries that are not in {@link #single}, indexed by their first UTF-16 unit and sorted longest first. */
@@ -36,7 +36,7 @@ public final class ChineseConversion {
      */
     public ChineseConversion(Map<String, String> phrases, Map<String, String> characters) {
         for (int c = 0; c < single.length; c++) {
-            single[c] = Character.isHighSurrogate((char) c) ? LOOK_CLOSER : (char) c;
+            single[c] = Character.isHighSurrogate((char) c) ? USE_ENTRIES : (char) c;
         }
         Map<Character, List<Entry>> byFirst = new HashMap<>();
         phrases.forEach((from, to) -> {
@@ -50,7 +50,7 @@ public final class ChineseConversion {
             list.sort(Comparator.comparingInt((Entry entry) -> entry.from().length)
                     .reversed());
             entries[first] = list.toArray(Entry[]::new);
-            single[first] = LOOK_CLOSER;
+            single[first] = USE_ENTRIES;
         });
     }
 
@@ -73,20 +73,20 @@ public final class ChineseConversion {
         while (length < chars.length && chars[length] != 0) {
             length++;
         }
-        int same = 0;
-        while (same < length && single[chars[same]] == chars[same]) {
-            same++;
+        int unchangedPrefix = 0;
+        while (unchangedPrefix < length && single[chars[unchangedPrefix]] == chars[unchangedPrefix]) {
+            unchangedPrefix++;
         }
-        if (same == length) {
+        if (unchangedPrefix == length) {
             return length == chars.length ? text : text.substring(0, length);
         }
         CharBuilder out = new CharBuilder(length + 16);
-        out.append(chars, 0, same);
-        int at = same;
+        out.append(chars, 0, unchangedPrefix);
+        int at = unchangedPrefix;
         while (at < length) {
             char c = chars[at];
             char to = single[c];
-            if (to != LOOK_CLOSER) {
+            if (to != USE_ENTRIES) {
                 out.append(to);
                 at++;
                 continue;

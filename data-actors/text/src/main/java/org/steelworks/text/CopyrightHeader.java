@@ -15,15 +15,15 @@ public final class CopyrightHeader {
         int close = open < 0 ? -1 : text.indexOf("*/", open + 2);
         if (close >= 0) {
             int end = close + 2;
-            return speaksOfCopyright(text, open, end) ? text.substring(0, open) + text.substring(end) : text;
+            return containsCopyright(text, open, end) ? text.substring(0, open) + text.substring(end) : text;
         }
         int start = 0;
         while (!text.isEmpty() && start <= text.length() && isSkipped(text, start)) {
-            int feed = text.indexOf('\n', start);
-            if (feed < 0) {
+            int lineFeed = text.indexOf('\n', start);
+            if (lineFeed < 0) {
                 return "";
             }
-            start = feed + 1;
+            start = lineFeed + 1;
         }
         return start == 0 ? text : text.substring(start);
     }
@@ -36,13 +36,13 @@ public final class CopyrightHeader {
                 || text.startsWith("--", at);
     }
 
-    private static boolean speaksOfCopyright(String text, int from, int to) {
+    private static boolean containsCopyright(String text, int from, int to) {
         for (int i = from; i + WORD.length() <= to; i++) {
-            int same = 0;
-            while (same < WORD.length() && folded(text.charAt(i + same)) == WORD.charAt(same)) {
-                same++;
+            int matched = 0;
+            while (matched < WORD.length() && folded(text.charAt(i + matched)) == WORD.charAt(matched)) {
+                matched++;
             }
-            if (same == WORD.length()) {
+            if (matched == WORD.length()) {
                 return true;
             }
         }

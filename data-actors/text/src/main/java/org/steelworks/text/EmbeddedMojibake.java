@@ -42,7 +42,7 @@ final class EmbeddedMojibake {
         CharRanges.each(ranges, c -> TABLE[c] |= (byte) bits);
     }
 
-    private static int of(char c) {
+    private static int flagsOf(char c) {
         return c < TABLE_SIZE ? TABLE[c] : 0;
     }
 
@@ -51,7 +51,7 @@ final class EmbeddedMojibake {
         StringBuilder out = null;
         int copied = 0;
         for (int i = 0; i < text.length(); ) {
-            int end = stretchEnd(text, i);
+            int end = spanEnd(text, i);
             if (end == i) {
                 i++;
                 continue;
@@ -68,9 +68,9 @@ final class EmbeddedMojibake {
         return out == null ? text : out.append(text, copied, text.length()).toString();
     }
 
-    private static int stretchEnd(String text, int start) {
-        if ((of(text.charAt(start)) & LEAD_MASK) == 0
-                || (start > 0 && (of(text.charAt(start - 1)) & STRICT_CONTINUATION) != 0)) {
+    private static int spanEnd(String text, int start) {
+        if ((flagsOf(text.charAt(start)) & LEAD_MASK) == 0
+                || (start > 0 && (flagsOf(text.charAt(start - 1)) & STRICT_CONTINUATION) != 0)) {
             return start;
         }
         int end = start;
@@ -85,12 +85,12 @@ final class EmbeddedMojibake {
     }
 
     private static int sequenceEnd(String text, int at) {
-        int count = of(text.charAt(at)) & LEAD_MASK;
+        int count = flagsOf(text.charAt(at)) & LEAD_MASK;
         if (count == 0 || at + count >= text.length()) {
             return -1;
         }
         for (int k = at + 1; k <= at + count; k++) {
-            if ((of(text.charAt(k)) & CONTINUATION) == 0) {
+            if ((flagsOf(text.charAt(k)) & CONTINUATION) == 0) {
                 return -1;
             }
         }

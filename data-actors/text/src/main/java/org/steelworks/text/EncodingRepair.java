@@ -37,9 +37,9 @@ final class EncodingRepair {
                 }
             }
         }
-        String inPlaces = EmbeddedMojibake.repair(text);
-        if (!inPlaces.equals(text)) {
-            return inPlaces;
+        String spansRepaired = EmbeddedMojibake.repair(text);
+        if (!spansRepaired.equals(text)) {
+            return spansRepaired;
         }
         if ((encodings & SingleByteEncoding.LATIN_1.bit()) != 0) {
             String windows = asWindows1252(text);

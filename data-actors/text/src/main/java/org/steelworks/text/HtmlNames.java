@@ -22,10 +22,10 @@ final class HtmlNames {
             """);
 
     /** Elements that need neither an end tag nor attributes. */
-    static final Set<String> ALONE = names("br hr wbr");
+    static final Set<String> STANDALONE = names("br hr wbr");
 
     /** Elements whose end tag is optional. */
-    static final Set<String> OPEN = names("p li dt dd tr td th");
+    static final Set<String> OPTIONAL_END = names("p li dt dd tr td th");
 
     /** Block elements, which have a line break before and after them. */
     static final Set<String> BLOCKS = names(
@@ -39,7 +39,7 @@ final class HtmlNames {
     static final Set<String> HIDDEN = names("script style template title");
 
     /** Attributes that need no value. */
-    static final Set<String> SWITCHES = names(
+    static final Set<String> BOOLEAN_ATTRIBUTES = names(
             """
             async autofocus autoplay checked compact controls default defer disabled hidden ismap itemscope loop multiple muted
             nohref noshade novalidate nowrap open readonly required reversed selected

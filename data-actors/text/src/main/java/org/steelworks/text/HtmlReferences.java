@@ -9,7 +9,7 @@ import org.jsoup.nodes.Entities;
  * from jsoup, and matches ftfy 6.3.1 for all names and their uppercase forms.
  */
 final class HtmlReferences {
-    private static final int LONGEST = 24;
+    private static final int MAX_NAME_LENGTH = 24;
     private static final int UNDEFINED = -1;
     private static final int DELETED = -2;
 
@@ -46,11 +46,11 @@ final class HtmlReferences {
             first++;
         }
         int at = first;
-        while (at < text.length() && at <= first + LONGEST && PythonCharacters.isAsciiLetterOrDigit(text.charAt(at))) {
+        while (at < text.length() && at <= first + MAX_NAME_LENGTH && PythonCharacters.isAsciiLetterOrDigit(text.charAt(at))) {
             at++;
         }
         boolean ended = at < text.length() && text.charAt(at) == ';';
-        return ended && at > first && at - first <= LONGEST ? at : -1;
+        return ended && at > first && at - first <= MAX_NAME_LENGTH ? at : -1;
     }
 
     private static String value(String text, int from, int to) {

@@ -7,12 +7,12 @@ import java.util.Locale;
  *
  * @param name the lowercase element name
  * @param closes whether it is {@code </name>}
- * @param described whether an attribute has a value, which rules out a mathematical comparison
+ * @param hasAttributeValue whether an attribute has a value, which rules out a mathematical comparison
  * @param end the index after its {@code >}
  */
-record HtmlTag(String name, boolean closes, boolean described, int end) {
-    private static final int LONGEST_NAME = 20;
-    private static final int MOST_ATTRIBUTES = 100;
+record HtmlTag(String name, boolean closes, boolean hasAttributeValue, int end) {
+    private static final int MAX_NAME_LENGTH = 20;
+    private static final int MAX_ATTRIBUTES = 100;
     private static final int NONE = -1;
 
     /** Parses the tag whose {@code <} is at index {@code at}. Returns null if it is not a tag of a known element. */
@@ -20,39 +20,39 @@ record HtmlTag(String name, boolean closes, boolean described, int end) {
         boolean closes = charAt(text, at + 1) == '/';
         int start = at + (closes ? 2 : 1);
         int i = start;
-        while (i - start <= LONGEST_NAME && PythonCharacters.isAsciiLetterOrDigit(charAt(text, i))) {
+        while (i - start <= MAX_NAME_LENGTH && PythonCharacters.isAsciiLetterOrDigit(charAt(text, i))) {
             i++;
         }
         String name = text.substring(start, i).toLowerCase(Locale.ROOT);
         if (!HtmlNames.ALL.contains(name)) {
             return null;
         }
-        boolean described = false;
-        for (int attributes = 0; attributes <= MOST_ATTRIBUTES; attributes++) {
-            int next = behindBlanks(text, i);
+        boolean hasAttributeValue = false;
+        for (int attributes = 0; attributes <= MAX_ATTRIBUTES; attributes++) {
+            int next = skipWhitespace(text, i);
             int close = charAt(text, next) == '/' ? next + 1 : next;
             if (charAt(text, close) == '>') {
-                return new HtmlTag(name, closes, described, close + 1);
+                return new HtmlTag(name, closes, hasAttributeValue, close + 1);
             }
-            int key = behindKey(text, next);
+            int key = skipKey(text, next);
             if (closes || next == i || key == next) {
                 return null;
             }
-            int equals = behindBlanks(text, key);
-            boolean valued = charAt(text, equals) == '=';
-            i = valued ? behindValue(text, behindBlanks(text, equals + 1)) : key;
+            int equals = skipWhitespace(text, key);
+            boolean hasValue = charAt(text, equals) == '=';
+            i = hasValue ? skipValue(text, skipWhitespace(text, equals + 1)) : key;
             if (i == NONE
-                    || (!valued
-                            && !HtmlNames.SWITCHES.contains(
+                    || (!hasValue
+                            && !HtmlNames.BOOLEAN_ATTRIBUTES.contains(
                                     text.substring(next, key).toLowerCase(Locale.ROOT)))) {
                 return null;
             }
-            described |= valued;
+            hasAttributeValue |= hasValue;
         }
         return null;
     }
 
-    private static int behindKey(String text, int from) {
+    private static int skipKey(String text, int from) {
         int i = from;
         while (PythonCharacters.isAsciiLetterOrDigit(charAt(text, i))
                 || (i > from && "-_:.".indexOf(charAt(text, i)) >= 0)) {
@@ -61,7 +61,7 @@ record HtmlTag(String name, boolean closes, boolean described, int end) {
         return i;
     }
 
-    private static int behindValue(String text, int from) {
+    private static int skipValue(String text, int from) {
         char quote = charAt(text, from);
         if (quote == '"' || quote == '\'') {
             int end = text.indexOf(quote, from + 1);
@@ -74,7 +74,7 @@ record HtmlTag(String name, boolean closes, boolean described, int end) {
         return i == from ? NONE : i;
     }
 
-    private static int behindBlanks(String text, int from) {
+    private static int skipWhitespace(String text, int from) {
         int i = from;
         while (i < text.length() && text.charAt(i) <= ' ') {
             i++;

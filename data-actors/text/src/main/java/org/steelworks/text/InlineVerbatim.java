@@ -5,9 +5,9 @@ import java.util.BitSet;
 /** Marks Markdown's code spans and LaTeX's formulas. Each closing delimiter is searched in one pass over the text. */
 final class InlineVerbatim {
     /** A delimiter that is not closed within this many characters is ordinary text. */
-    private static final int LONGEST_DISPLAY = 4000;
+    private static final int MAX_DISPLAY_CHARS = 4000;
 
-    private static final int LONGEST_INLINE = 400;
+    private static final int MAX_INLINE_CHARS = 400;
 
     private enum Closer {
         BACKTICK("`"),
@@ -98,12 +98,12 @@ final class InlineVerbatim {
     /** The position after the closer, if that is in the same line; otherwise -1. */
     private int inline(Closer closer, int from) {
         int at = next(closer, from);
-        return at < next(Closer.LINE, from) && at - from <= LONGEST_INLINE ? at + closer.text.length() : -1;
+        return at < next(Closer.LINE, from) && at - from <= MAX_INLINE_CHARS ? at + closer.text.length() : -1;
     }
 
     private int display(Closer closer, int from) {
         int at = next(closer, from);
-        return at < chars.length && at - from <= LONGEST_DISPLAY ? at + closer.text.length() : -1;
+        return at < chars.length && at - from <= MAX_DISPLAY_CHARS ? at + closer.text.length() : -1;
     }
 
     private int next(Closer closer, int from) {

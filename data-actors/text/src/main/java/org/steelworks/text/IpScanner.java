@@ -31,8 +31,8 @@ public record IpScanner(String replacement, boolean careful) {
         Matcher matcher = null;
         CharBuilder out = null;
         int copied = 0;
-        for (int mark = nextMark(chars, 1); mark >= 0; mark = nextMark(chars, mark + 1)) {
-            for (int start = groupStart(text, mark, copied); start < mark; start = text.offsetByCodePoints(start, 1)) {
+        for (int separator = nextSeparator(chars, 1); separator >= 0; separator = nextSeparator(chars, separator + 1)) {
+            for (int start = groupStart(text, separator, copied); start < separator; start = text.offsetByCodePoints(start, 1)) {
                 matcher = matcher == null ? ADDRESS.matcher(text) : matcher;
                 if (matcher.region(start, text.length()).lookingAt()
                         && (!careful || isAddress(text, start, matcher.end()))) {
@@ -43,7 +43,7 @@ public record IpScanner(String replacement, boolean careful) {
                     break;
                 }
             }
-            mark = Math.max(mark, copied - 1);
+            separator = Math.max(separator, copied - 1);
         }
         if (out == null) {
             return text;
@@ -53,20 +53,20 @@ public record IpScanner(String replacement, boolean careful) {
     }
 
     private static boolean isAddress(String text, int start, int end) {
-        char mark = text.substring(start, end).indexOf(':') >= 0 ? ':' : '.';
-        boolean apart = (start == 0 || !isAsciiLetterOrDigit(text.charAt(start - 1)))
+        char separator = text.substring(start, end).indexOf(':') >= 0 ? ':' : '.';
+        boolean atWordBoundary = (start == 0 || !isAsciiLetterOrDigit(text.charAt(start - 1)))
                 && (end == text.length() || !isAsciiLetterOrDigit(text.charAt(end)));
-        boolean goesOn = isLink(text, mark, start - 1, start - 2) || isLink(text, mark, end, end + 1);
-        return apart && !goesOn && (mark == ':' || hasLongNumber(text, start, end));
+        boolean continues = extendsAddress(text, separator, start - 1, start - 2) || extendsAddress(text, separator, end, end + 1);
+        return atWordBoundary && !continues && (separator == ':' || hasLongNumber(text, start, end));
     }
 
     /** Whether the separator is at index {@code at}, and the character at {@code next} would extend the address. */
-    private static boolean isLink(String text, char mark, int at, int next) {
+    private static boolean extendsAddress(String text, char separator, int at, int next) {
         return Math.min(at, next) >= 0
                 && Math.max(at, next) < text.length()
-                && text.charAt(at) == mark
+                && text.charAt(at) == separator
                 && isAsciiLetterOrDigit(text.charAt(next))
-                && (mark == ':' || Character.isDigit(text.charAt(next)));
+                && (separator == ':' || Character.isDigit(text.charAt(next)));
     }
 
     private static boolean hasLongNumber(String text, int start, int end) {
@@ -78,7 +78,7 @@ public record IpScanner(String replacement, boolean careful) {
     }
 
     /** The index of the next dot or colon between two decimal or hexadecimal digits, or -1. */
-    private static int nextMark(char[] chars, int from) {
+    private static int nextSeparator(char[] chars, int from) {
         for (int i = from; i + 1 < chars.length; i++) {
             char c = chars[i];
             if ((c == '.' || c == ':')
@@ -90,10 +90,10 @@ public record IpScanner(String replacement, boolean careful) {
         return -1;
     }
 
-    /** The start of the one to four digits before a separator, but not before {@code least}. */
-    private static int groupStart(String text, int mark, int least) {
-        int start = mark;
-        for (int digits = 0; digits < GROUP_DIGITS && start > least; digits++) {
+    /** The start of the one to four digits before a separator, but not before {@code minStart}. */
+    private static int groupStart(String text, int separator, int minStart) {
+        int start = separator;
+        for (int digits = 0; digits < GROUP_DIGITS && start > minStart; digits++) {
             int codePoint = text.codePointBefore(start);
             if (!isHexadecimal(codePoint)) {
                 break;

@@ -5,7 +5,7 @@ import java.util.List;
 /** Classifies a single line, without context, as a sentence, code, a table row or a horizontal rule. */
 final class LineShape {
     /** A longer line is a paragraph or minified output, even if it contains an equation or ends with a brace. */
-    private static final int LONGEST_CODE = 300;
+    private static final int MAX_CODE_LINE_CHARS = 300;
 
     private static final int SENTENCE_WORDS = 8;
     private static final int SENTENCE_IDEOGRAPHS = 16;
@@ -161,7 +161,7 @@ final class LineShape {
 
     /** Whether the line underlines a heading or draws the border of a table. */
     boolean isRule() {
-        if (letters > 0 || end - start < 3 || end - start > LONGEST_CODE) {
+        if (letters > 0 || end - start < 3 || end - start > MAX_CODE_LINE_CHARS) {
             return false;
         }
         for (int i = start; i < end; i++) {
@@ -175,7 +175,7 @@ final class LineShape {
 
     /** Whether the line is a statement, a command or an equation. */
     boolean isCode() {
-        if (isBlank() || end - start > LONGEST_CODE || text[start] == '<') {
+        if (isBlank() || end - start > MAX_CODE_LINE_CHARS || text[start] == '<') {
             return false;
         }
         if (letters == 0) {
@@ -216,11 +216,11 @@ final class LineShape {
             return true;
         }
         for (String prefix : CODE_STARTS) {
-            int same = 0;
-            while (same < prefix.length() && at(start + same) == prefix.charAt(same)) {
-                same++;
+            int matched = 0;
+            while (matched < prefix.length() && at(start + matched) == prefix.charAt(matched)) {
+                matched++;
             }
-            if (same == prefix.length()) {
+            if (matched == prefix.length()) {
                 return true;
             }
         }

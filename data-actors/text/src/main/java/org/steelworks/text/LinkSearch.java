@@ -37,7 +37,7 @@ final class LinkSearch {
             while (at < anchor) {
                 if (!isHost(text[at])) {
                     at++;
-                } else if (atBorder(at) && matchAt(at)) {
+                } else if (atWordBoundary(at) && matchAt(at)) {
                     return true;
                 } else {
                     at = afterWord(at);
@@ -72,11 +72,11 @@ final class LinkSearch {
 
     /**
      * Scans back from the anchor over valid head characters, and returns the earliest possible start that is not before
-     * {@code least}.
+     * {@code minStart}.
      */
-    private int firstStart(int least) {
+    private int firstStart(int minStart) {
         int first = anchor;
-        while (first > least) {
+        while (first > minStart) {
             int codePoint = Character.codePointBefore(text, first);
             if (codePoint != '.' && codePoint != '-' && !PythonCharacters.isRegexWord(codePoint)) {
                 break;
@@ -105,7 +105,7 @@ final class LinkSearch {
         return at;
     }
 
-    private boolean atBorder(int at) {
+    private boolean atWordBoundary(int at) {
         boolean before = at > 0 && PythonCharacters.isRegexWord(Character.codePointBefore(text, at));
         return before != PythonCharacters.isRegexWord(Character.codePointAt(text, at));
     }

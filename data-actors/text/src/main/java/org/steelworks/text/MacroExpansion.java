@@ -14,15 +14,15 @@ public final class MacroExpansion {
     private static final String COMMAND = "\\newcommand";
     private static final String DEFINITION = "\\def";
 
-    /** The work limit, in passes over the whole text. Short texts get {@link #LEAST_WORK} instead. */
-    private static final int PASSES = 1024;
+    /** The work limit, in passes over the whole text. Short texts get {@link #MIN_WORK_LIMIT} instead. */
+    private static final int MAX_PASSES = 1024;
 
-    private static final long LEAST_WORK = 1 << 26;
+    private static final long MIN_WORK_LIMIT = 1 << 26;
 
-    /** The output limit, as a multiple of the input length. Short texts get {@link #LEAST_LENGTH} instead. */
-    private static final int GROWTH = 16;
+    /** The output limit, as a multiple of the input length. Short texts get {@link #MIN_LENGTH_LIMIT} instead. */
+    private static final int MAX_GROWTH = 16;
 
-    private static final int LEAST_LENGTH = 1 << 20;
+    private static final int MIN_LENGTH_LIMIT = 1 << 20;
 
     private MacroExpansion() {}
 
@@ -36,15 +36,15 @@ public final class MacroExpansion {
         collect(text, COMMAND, macros);
         collect(text, DEFINITION, macros);
         String expanded = text;
-        long work = Math.max(LEAST_WORK, (long) PASSES * text.length());
-        int longest = (int) Math.min(Integer.MAX_VALUE >> 1, Math.max(LEAST_LENGTH, (long) GROWTH * text.length()));
+        long work = Math.max(MIN_WORK_LIMIT, (long) MAX_PASSES * text.length());
+        int maxLength = (int) Math.min(Integer.MAX_VALUE >> 1, Math.max(MIN_LENGTH_LIMIT, (long) MAX_GROWTH * text.length()));
         for (Map.Entry<String, String> macro : macros.entrySet()) {
             work -= expanded.length();
             if (work < 0) {
                 throw new IllegalArgumentException(
                         macros.size() + " macros in " + text.length() + " characters take too long to expand");
             }
-            expanded = replace(expanded, macro.getKey(), macro.getValue(), longest);
+            expanded = replace(expanded, macro.getKey(), macro.getValue(), maxLength);
         }
         return expanded;
     }
@@ -58,13 +58,13 @@ public final class MacroExpansion {
             int nameEnd = nameEnd(text, nameStart);
             int open = nameEnd < 0
                     ? -1
-                    : keyword.equals(COMMAND) ? behind(text, nameEnd, '}') : PythonText.skipSpace(text, nameEnd);
-            int valueStart = behind(text, open, '{');
+                    : keyword.equals(COMMAND) ? skipChar(text, nameEnd, '}') : PythonText.skipSpace(text, nameEnd);
+            int valueStart = skipChar(text, open, '{');
             // Cache the end of the line, because one long line may contain many definitions.
             if (valueStart >= 0 && (valueStart < lineFrom || valueStart > lineEnd)) {
-                int feed = text.indexOf('\n', valueStart);
+                int lineFeed = text.indexOf('\n', valueStart);
                 lineFrom = valueStart;
-                lineEnd = feed < 0 ? text.length() : feed;
+                lineEnd = lineFeed < 0 ? text.length() : lineFeed;
             }
             // only the line's last character can close the value
             int valueEnd = lineEnd - 1;
@@ -79,18 +79,18 @@ public final class MacroExpansion {
     /** The index after a definition's optional star and opening brace, or -1 if there is no brace. */
     private static int commandName(String text, int at) {
         int brace = at + COMMAND.length();
-        int star = behind(text, brace, '*');
-        return behind(text, star < 0 ? brace : star, '{');
+        int star = skipChar(text, brace, '*');
+        return skipChar(text, star < 0 ? brace : star, '{');
     }
 
     /** Returns {@code at + 1} if {@code c} is at that index, and otherwise -1. */
-    private static int behind(String text, int at, char c) {
+    private static int skipChar(String text, int at, char c) {
         return at >= 0 && at < text.length() && text.charAt(at) == c ? at + 1 : -1;
     }
 
     /** End of a backslash and at least one letter or digit; -1 if there is none. */
     private static int nameEnd(String text, int start) {
-        int first = behind(text, start, '\\');
+        int first = skipChar(text, start, '\\');
         int end = first;
         while (end >= 0 && end < text.length() && PythonCharacters.isAsciiLetterOrDigit(text.charAt(end))) {
             end++;
@@ -102,21 +102,21 @@ public final class MacroExpansion {
      * Replaces each occurrence of the name that is followed by a non-alphanumeric character. An occurrence at the very
      * end of the text is kept.
      */
-    private static String replace(String text, String name, String value, int longest) {
+    private static String replace(String text, String name, String value, int maxLength) {
         StringBuilder out = null;
         int copied = 0;
         for (int at = text.indexOf(name); at >= 0; ) {
             int end = at + name.length();
-            boolean whole = end < text.length() && !PythonCharacters.isAsciiLetterOrDigit(text.charAt(end));
-            if (whole) {
+            boolean isWholeName = end < text.length() && !PythonCharacters.isAsciiLetterOrDigit(text.charAt(end));
+            if (isWholeName) {
                 out = out == null ? new StringBuilder(text.length()) : out;
-                if (out.length() + (long) (at - copied) + value.length() > longest) {
-                    throw new IllegalArgumentException("its macros expand to more than " + longest + " characters");
+                if (out.length() + (long) (at - copied) + value.length() > maxLength) {
+                    throw new IllegalArgumentException("its macros expand to more than " + maxLength + " characters");
                 }
                 out.append(text, copied, at).append(value);
                 copied = end;
             }
-            at = text.indexOf(name, whole ? end + 1 : at + 1);
+            at = text.indexOf(name, isWholeName ? end + 1 : at + 1);
         }
         return out == null ? text : out.append(text, copied, text.length()).toString();
     }

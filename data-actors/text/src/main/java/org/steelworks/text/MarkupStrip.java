@@ -20,9 +20,9 @@ public final class MarkupStrip {
     private final int lastCommentEnd;
     private final StringBuilder out;
     /** The separator to write before the next text: 0 for none, a space or a line feed. */
-    private char border;
+    private char pendingSeparator;
 
-    private boolean item;
+    private boolean pendingBullet;
 
     private MarkupStrip(String text) {
         this.text = text;
@@ -45,7 +45,7 @@ public final class MarkupStrip {
         int copied = 0;
         boolean found = false;
         for (int at = text.indexOf('<'); at >= 0; at = text.indexOf('<', at + 1)) {
-            int end = behindMarkup(at, copied);
+            int end = skipMarkup(at, copied);
             if (end > at) {
                 found = true;
                 copied = end;
@@ -64,7 +64,7 @@ public final class MarkupStrip {
      * If markup starts at {@code at}, copies the preceding text and returns the markup's end. Otherwise returns
      * {@code at}.
      */
-    private int behindMarkup(int at, int copied) {
+    private int skipMarkup(int at, int copied) {
         if (text.startsWith(COMMENT, at) && lastCommentEnd >= at + COMMENT.length()) {
             add(copied, at);
             return text.indexOf(COMMENT_END, at + COMMENT.length()) + COMMENT_END.length();
@@ -87,7 +87,7 @@ public final class MarkupStrip {
         add(copied, at);
         mark(tag);
         boolean hidden = !tag.closes() && HtmlNames.HIDDEN.contains(tag.name()) && hasEnd(tag);
-        return hidden ? behindEnd(tag) : tag.end();
+        return hidden ? skipPastEndTag(tag) : tag.end();
     }
 
     private boolean hasEnd(HtmlTag begin) {
@@ -95,16 +95,16 @@ public final class MarkupStrip {
     }
 
     private boolean isMarkup(HtmlTag tag, int at) {
-        boolean apart = at == 0
+        boolean atWordBoundary = at == 0
                 || !(Unicode13.LETTERS.contains(text.charAt(at - 1)) || Unicode13.DIGITS.contains(text.charAt(at - 1)));
         return tag.closes()
-                || tag.described()
+                || tag.hasAttributeValue()
                 || hasEnd(tag)
-                || HtmlNames.ALONE.contains(tag.name())
-                || (HtmlNames.OPEN.contains(tag.name()) && apart);
+                || HtmlNames.STANDALONE.contains(tag.name())
+                || (HtmlNames.OPTIONAL_END.contains(tag.name()) && atWordBoundary);
     }
 
-    private int behindEnd(HtmlTag begin) {
+    private int skipPastEndTag(HtmlTag begin) {
         int at = begin.end();
         while (true) {
             at = text.indexOf("</", at);
@@ -118,10 +118,10 @@ public final class MarkupStrip {
 
     private void mark(HtmlTag tag) {
         if (HtmlNames.BLOCKS.contains(tag.name())) {
-            border = '\n';
-            item = tag.name().equals("li") ? !tag.closes() : item;
-        } else if (border == 0 && (tag.name().equals("td") || tag.name().equals("th"))) {
-            border = ' ';
+            pendingSeparator = '\n';
+            pendingBullet = tag.name().equals("li") ? !tag.closes() : pendingBullet;
+        } else if (pendingSeparator == 0 && (tag.name().equals("td") || tag.name().equals("th"))) {
+            pendingSeparator = ' ';
         }
     }
 
@@ -131,17 +131,17 @@ public final class MarkupStrip {
         while (start < to && text.charAt(start) <= ' ') {
             start++;
         }
-        if (border == 0 || start == to) {
-            out.append(text, border == 0 ? from : to, to);
+        if (pendingSeparator == 0 || start == to) {
+            out.append(text, pendingSeparator == 0 ? from : to, to);
             return;
         }
-        boolean begun = out.length() == 0 || Character.isWhitespace(out.charAt(out.length() - 1));
-        boolean lineBegun = out.length() == 0 || out.charAt(out.length() - 1) == '\n';
-        if (border == '\n' ? !lineBegun : !begun) {
-            out.append(border);
+        boolean afterWhitespace = out.length() == 0 || Character.isWhitespace(out.charAt(out.length() - 1));
+        boolean atLineStart = out.length() == 0 || out.charAt(out.length() - 1) == '\n';
+        if (pendingSeparator == '\n' ? !atLineStart : !afterWhitespace) {
+            out.append(pendingSeparator);
         }
-        out.append(item ? "* " : "").append(text, start, to);
-        border = 0;
-        item = false;
+        out.append(pendingBullet ? "* " : "").append(text, start, to);
+        pendingSeparator = 0;
+        pendingBullet = false;
     }
 }

@@ -52,84 +52,84 @@ final class MojibakeRule {
             if (c < 0x80) {
                 continue;
             }
-            int own = MojibakeClasses.of(c);
-            if ((own & C1) != 0) {
+            int classes = MojibakeClasses.of(c);
+            if ((classes & C1) != 0) {
                 return true;
             }
-            if (own != 0 && i + 1 < to && isBadAt(text, from, to, i, own)) {
+            if (classes != 0 && i + 1 < to && isBadAt(text, from, to, i, classes)) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean isBadAt(String text, int from, int to, int i, int own) {
+    private static boolean isBadAt(String text, int from, int to, int i, int classes) {
         char next = text.charAt(i + 1);
-        int follower = MojibakeClasses.of(next);
-        if (follower != 0 && (badFollowers(own) & follower) != 0) {
+        int nextClasses = MojibakeClasses.of(next);
+        if (nextClasses != 0 && (badFollowers(classes) & nextClasses) != 0) {
             return true;
         }
-        return isBadInContext(text, from, to, i, own)
+        return isBadInContext(text, from, to, i, classes)
                 || isBadSpelling(text, to, i)
-                || ((own & UPPER_ACCENTED) != 0 && next == '\u00B0');
+                || ((classes & UPPER_ACCENTED) != 0 && next == '\u00B0');
     }
 
-    private static int badFollowers(int own) {
-        int bad = (own & (BEFORE_BAD | BAD)) != 0 ? BAD : 0;
-        if ((own & BAD) != 0) {
+    private static int badFollowers(int classes) {
+        int bad = (classes & (BEFORE_BAD | BAD)) != 0 ? BAD : 0;
+        if ((classes & BAD) != 0) {
             bad |= BEFORE_BAD;
         }
-        if ((own & (LOWER_ACCENTED | LOWER_COMMON | BOX | END | CURRENCY | NUMERIC)) != 0) {
+        if ((classes & (LOWER_ACCENTED | LOWER_COMMON | BOX | END | CURRENCY | NUMERIC)) != 0) {
             bad |= UPPER_ACCENTED;
         }
-        if ((own & (BOX | END | CURRENCY | NUMERIC)) != 0) {
+        if ((classes & (BOX | END | CURRENCY | NUMERIC)) != 0) {
             bad |= LOWER_ACCENTED;
         }
-        if ((own & (LOWER_ACCENTED | BOX | END)) != 0) {
+        if ((classes & (LOWER_ACCENTED | BOX | END)) != 0) {
             bad |= CURRENCY;
         }
-        if ((own & (UPPER_ACCENTED | BOX)) != 0) {
+        if ((classes & (UPPER_ACCENTED | BOX)) != 0) {
             bad |= NUMERIC | LAW;
         }
-        if ((own & (CURRENCY | NUMERIC | BOX)) != 0) {
+        if ((classes & (CURRENCY | NUMERIC | BOX)) != 0) {
             bad |= START;
         }
-        if ((own & (ACCENTED | CURRENCY | NUMERIC | START | END | LAW)) != 0) {
+        if ((classes & (ACCENTED | CURRENCY | NUMERIC | START | END | LAW)) != 0) {
             bad |= BOX;
         }
-        return (own & BOX) != 0 ? bad | KAOMOJI | END : bad;
+        return (classes & BOX) != 0 ? bad | KAOMOJI | END : bad;
     }
 
     /** The rules that need a third character, or the one before. */
-    private static boolean isBadInContext(String text, int from, int to, int i, int own) {
-        int follower = MojibakeClasses.of(text.charAt(i + 1));
+    private static boolean isBadInContext(String text, int from, int to, int i, int classes) {
+        int nextClasses = MojibakeClasses.of(text.charAt(i + 1));
         int before = i > from ? text.charAt(i - 1) : NOTHING;
-        if ((own & (LOWER_COMMON | UPPER_COMMON)) != 0
-                && (follower & BAD) != 0
+        if ((classes & (LOWER_COMMON | UPPER_COMMON)) != 0
+                && (nextClasses & BAD) != 0
                 && PythonCharacters.isAsciiLetter(before)) {
             return true;
         }
-        if ((own & UPPER_ACCENTED) != 0) {
+        if ((classes & UPPER_ACCENTED) != 0) {
             boolean spaceBefore = before != NOTHING && PythonCharacters.isSpace((char) before);
-            if ((spaceBefore && (follower & CURRENCY) != 0)
-                    || (isLower(before) && (follower & (START | CURRENCY)) != 0)
-                    || isLonelyA(text, from, i, before)) {
+            if ((spaceBefore && (nextClasses & CURRENCY) != 0)
+                    || (isLower(before) && (nextClasses & (START | CURRENCY)) != 0)
+                    || isIsolatedA(text, from, i, before)) {
                 return true;
             }
         }
-        if (i + 2 >= to || (follower & (START | END)) == 0) {
+        if (i + 2 >= to || (nextClasses & (START | END)) == 0) {
             return false;
         }
         int third = MojibakeClasses.of(text.charAt(i + 2));
-        return ((own & (ACCENTED | BOX | CURRENCY | END)) != 0 && (follower & START) != 0 && (third & NUMERIC) != 0)
-                || ((own & (ACCENTED | CURRENCY | NUMERIC | BOX | LAW)) != 0
-                        && (follower & END) != 0
+        return ((classes & (ACCENTED | BOX | CURRENCY | END)) != 0 && (nextClasses & START) != 0 && (third & NUMERIC) != 0)
+                || ((classes & (ACCENTED | CURRENCY | NUMERIC | BOX | LAW)) != 0
+                        && (nextClasses & END) != 0
                         && (third & START) != 0)
-                || ((own & ACCENTED) != 0 && isPythonWord(text, i + 2, to));
+                || ((classes & ACCENTED) != 0 && isPythonWord(text, i + 2, to));
     }
 
     /** Detects an isolated Ã or Â that is probably a misdecoded lead byte C3 or C2. */
-    private static boolean isLonelyA(String text, int from, int i, int before) {
+    private static boolean isIsolatedA(String text, int from, int i, int before) {
         char c = text.charAt(i);
         char next = text.charAt(i + 1);
         if (c != '\u00C3' && c != '\u00C2') {

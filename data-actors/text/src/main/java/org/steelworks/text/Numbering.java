@@ -10,19 +10,19 @@ public final class Numbering {
     /** Odd, about 2^64 divided by the golden ratio. */
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
-    private static final int LEAST_SLOTS = 16;
+    private static final int MIN_SLOTS = 16;
 
-    private char[] kept;
-    private int[] ends = new int[LEAST_SLOTS / 2];
-    private long[] hashes = new long[LEAST_SLOTS / 2];
+    private char[] pool;
+    private int[] ends = new int[MIN_SLOTS / 2];
+    private long[] hashes = new long[MIN_SLOTS / 2];
     /** A linear-probing hash table of IDs plus one, in which 0 marks a free slot. It is at most half full. */
-    private int[] slots = new int[LEAST_SLOTS];
+    private int[] slots = new int[MIN_SLOTS];
 
     private int size;
 
     /** @param characters the estimated total length of all distinct strings */
     public Numbering(int characters) {
-        kept = new char[characters];
+        pool = new char[characters];
     }
 
     /** The number of distinct strings. */
@@ -40,9 +40,9 @@ public final class Numbering {
         int mask = slots.length - 1;
         int slot = (int) hash & mask;
         while (slots[slot] != 0) {
-            int number = slots[slot] - 1;
-            if (hashes[number] == hash && isKept(number, characters, from, to)) {
-                return number;
+            int id = slots[slot] - 1;
+            if (hashes[id] == hash && matches(id, characters, from, to)) {
+                return id;
             }
             slot = slot + 1 & mask;
         }
@@ -50,12 +50,12 @@ public final class Numbering {
         return size - 1;
     }
 
-    private boolean isKept(int number, char[] characters, int from, int to) {
-        return Arrays.equals(kept, start(number), ends[number], characters, from, to);
+    private boolean matches(int id, char[] characters, int from, int to) {
+        return Arrays.equals(pool, start(id), ends[id], characters, from, to);
     }
 
-    private int start(int number) {
-        return number == 0 ? 0 : ends[number - 1];
+    private int start(int id) {
+        return id == 0 ? 0 : ends[id - 1];
     }
 
     private void add(char[] characters, int from, int to, long hash, int slot) {
@@ -65,28 +65,28 @@ public final class Numbering {
         }
         int start = start(size);
         int end = start + to - from;
-        if (end > kept.length) {
-            kept = Arrays.copyOf(kept, Math.max(end, kept.length + (kept.length >> 1)));
+        if (end > pool.length) {
+            pool = Arrays.copyOf(pool, Math.max(end, pool.length + (pool.length >> 1)));
         }
-        System.arraycopy(characters, from, kept, start, to - from);
+        System.arraycopy(characters, from, pool, start, to - from);
         ends[size] = end;
         hashes[size] = hash;
         slots[slot] = ++size;
         if (2 * size > slots.length) {
-            spread();
+            rehash();
         }
     }
 
     /** Doubles the hash table. */
-    private void spread() {
+    private void rehash() {
         slots = new int[2 * slots.length];
         int mask = slots.length - 1;
-        for (int number = 0; number < size; number++) {
-            int slot = (int) hashes[number] & mask;
+        for (int id = 0; id < size; id++) {
+            int slot = (int) hashes[id] & mask;
             while (slots[slot] != 0) {
                 slot = slot + 1 & mask;
             }
-            slots[slot] = number + 1;
+            slots[slot] = id + 1;
         }
     }
 }

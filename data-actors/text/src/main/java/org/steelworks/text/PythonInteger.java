@@ -5,14 +5,14 @@ import java.math.BigInteger;
 /** Parses decimal integers with the same syntax as Python's {@code int}. */
 public final class PythonInteger {
     /** Python rejects longer numbers. */
-    private static final int MOST_DIGITS = 4300;
+    private static final int MAX_DIGITS = 4300;
 
     private PythonInteger() {}
 
-    /** Whether {@code text} is an integer and not below {@code least}. */
-    public static boolean isAtLeast(String text, long least) {
+    /** Whether {@code text} is an integer and not below {@code min}. */
+    public static boolean isAtLeast(String text, long min) {
         String digits = digits(PythonText.strip(text));
-        return digits != null && new BigInteger(digits).compareTo(BigInteger.valueOf(least)) >= 0;
+        return digits != null && new BigInteger(digits).compareTo(BigInteger.valueOf(min)) >= 0;
     }
 
     /**
@@ -22,21 +22,21 @@ public final class PythonInteger {
     private static String digits(String text) {
         StringBuilder digits = new StringBuilder();
         int start = !text.isEmpty() && (text.charAt(0) == '+' || text.charAt(0) == '-') ? 1 : 0;
-        boolean behindDigit = false;
+        boolean afterDigit = false;
         int next;
         for (int i = start; i < text.length(); i = next) {
             int c = text.codePointAt(i);
             next = i + Character.charCount(c);
-            if (c == '_' && behindDigit && next < text.length()) {
-                behindDigit = false;
+            if (c == '_' && afterDigit && next < text.length()) {
+                afterDigit = false;
             } else if (PythonCharacters.isDigit(c)) {
                 digits.append(Character.digit(c, 10));
-                behindDigit = true;
+                afterDigit = true;
             } else {
                 return null;
             }
         }
-        if (digits.isEmpty() || digits.length() > MOST_DIGITS) {
+        if (digits.isEmpty() || digits.length() > MAX_DIGITS) {
             return null;
         }
         return (text.charAt(0) == '-' ? "-" : "") + digits;

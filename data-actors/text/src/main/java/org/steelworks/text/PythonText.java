@@ -96,7 +96,7 @@ public final class PythonText {
         int count = 0;
         int longest = 0;
         int start = 0;
-        int secondHalves = 0;
+        int lowSurrogates = 0;
         for (int i = 0; i < chars.length; i++) {
             char c = chars[i];
             if (c > 0x1E && c < 0x85) {
@@ -104,22 +104,22 @@ public final class PythonText {
             }
             if (PythonCharacters.isLineEnd(c)) {
                 count++;
-                longest = Math.max(longest, i - start - secondHalves);
+                longest = Math.max(longest, i - start - lowSurrogates);
                 i += c == '\r' && i + 1 < chars.length && chars[i + 1] == '\n' ? 1 : 0;
                 start = i + 1;
-                secondHalves = 0;
-            } else if (c >= Character.MIN_LOW_SURROGATE && isSecondHalf(chars, start, i)) {
-                secondHalves++;
+                lowSurrogates = 0;
+            } else if (c >= Character.MIN_LOW_SURROGATE && endsSurrogatePair(chars, start, i)) {
+                lowSurrogates++;
             }
         }
         if (start < chars.length) {
             count++;
-            longest = Math.max(longest, chars.length - start - secondHalves);
+            longest = Math.max(longest, chars.length - start - lowSurrogates);
         }
         return new Lines(count, longest);
     }
 
-    private static boolean isSecondHalf(char[] chars, int start, int at) {
+    private static boolean endsSurrogatePair(char[] chars, int start, int at) {
         return at > start && Character.isSurrogatePair(chars[at - 1], chars[at]);
     }
 

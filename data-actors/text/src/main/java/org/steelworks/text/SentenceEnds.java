@@ -13,7 +13,7 @@ public final class SentenceEnds {
     private static final String ASCII = ".!?";
     private static final String CLOSING = "\"')]}\u2019\u201D\u300D\u300F\u300B\uFF09\u3011";
     /** The maximum length of a title or abbreviation such as {@code Prof}. */
-    private static final int SHORT_WORD = 4;
+    private static final int MAX_ABBREVIATION_LENGTH = 4;
 
     private SentenceEnds() {}
 
@@ -32,11 +32,11 @@ public final class SentenceEnds {
                 chinese |= CHINESE.indexOf(line[i]) >= 0;
                 i++;
             }
-            boolean stop = i == mark + 1 && line[mark] == '.';
+            boolean singlePeriod = i == mark + 1 && line[mark] == '.';
             while (i < to && CLOSING.indexOf(line[i]) >= 0) {
                 i++;
             }
-            if (i < to && (chinese || ends(line, from, to, mark, i, stop))) {
+            if (i < to && (chinese || endsSentence(line, from, to, mark, i, singlePeriod))) {
                 sink.accept(line, start, i);
                 start = i;
             }
@@ -63,7 +63,7 @@ public final class SentenceEnds {
      * Whether the ASCII punctuation at {@code mark} ends a sentence. The following sentence would start at
      * {@code next}.
      */
-    private static boolean ends(char[] line, int from, int to, int mark, int next, boolean stop) {
+    private static boolean endsSentence(char[] line, int from, int to, int mark, int next, boolean singlePeriod) {
         if (Unicode13.IDEOGRAPHS.contains(line[next])) {
             return true;
         }
@@ -74,17 +74,17 @@ public final class SentenceEnds {
         while (word < to && PythonCharacters.isSpace(line[word])) {
             word++;
         }
-        boolean goesOn =
+        boolean continues =
                 word < to && (Unicode13.LOWERCASE.contains(line[word]) || Unicode13.DIGITS.contains(line[word]));
-        return !stop || (!goesOn && !isAbbreviation(line, from, mark));
+        return !singlePeriod || (!continues && !isAbbreviation(line, from, mark));
     }
 
     private static boolean isAbbreviation(char[] line, int from, int mark) {
         int start = mark;
-        while (start > from && mark - start <= SHORT_WORD && Unicode13.LETTERS.contains(line[start - 1])) {
+        while (start > from && mark - start <= MAX_ABBREVIATION_LENGTH && Unicode13.LETTERS.contains(line[start - 1])) {
             start--;
         }
         int letters = mark - start;
-        return letters == 1 || (letters > 1 && letters <= SHORT_WORD && Unicode13.UPPERCASE.contains(line[start]));
+        return letters == 1 || (letters > 1 && letters <= MAX_ABBREVIATION_LENGTH && Unicode13.UPPERCASE.contains(line[start]));
     }
 }

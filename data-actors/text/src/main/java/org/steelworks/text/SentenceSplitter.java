@@ -67,11 +67,11 @@ public final class SentenceSplitter {
     }
 
     private static void inFourPasses(String line, Sink sink) {
-        String cut = split(line, (text, at) -> MARKS[text.charAt(at)] == END ? 1 : 0);
-        cut = split(cut, (text, at) -> run(text, at, '.', 6));
-        cut = split(cut, (text, at) -> run(text, at, '\u2026', 2));
-        cut = split(cut, SentenceSplitter::quoted);
-        char[] characters = cut.toCharArray();
+        String separated = split(line, (text, at) -> MARKS[text.charAt(at)] == END ? 1 : 0);
+        separated = split(separated, (text, at) -> run(text, at, '.', 6));
+        separated = split(separated, (text, at) -> run(text, at, '\u2026', 2));
+        separated = split(separated, SentenceSplitter::quoted);
+        char[] characters = separated.toCharArray();
         int start = 0;
         for (int i = 0; i <= characters.length; i++) {
             if (i == characters.length || characters[i] == '\n') {
@@ -101,12 +101,12 @@ public final class SentenceSplitter {
         StringBuilder out = null;
         int copied = 0;
         for (int i = 0; i < text.length(); ) {
-            int behind = i + end.length(text, i);
-            if (behind > i && behind < text.length() && MARKS[text.charAt(behind)] != QUOTE) {
+            int after = i + end.length(text, i);
+            if (after > i && after < text.length() && MARKS[text.charAt(after)] != QUOTE) {
                 out = out == null ? new StringBuilder(text.length() + 16) : out;
-                out.append(text, copied, behind).append('\n');
-                copied = behind;
-                i = behind + 1;
+                out.append(text, copied, after).append('\n');
+                copied = after;
+                i = after + 1;
             } else {
                 i++;
             }

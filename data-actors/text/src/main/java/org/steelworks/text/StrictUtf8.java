@@ -14,10 +14,10 @@ public final class StrictUtf8 {
     public static String decode(byte[] bytes) throws CharacterCodingException {
         // The String constructor is much faster than a decoder, and marks invalid bytes with U+FFFD.
         String text = new String(bytes, StandardCharsets.UTF_8);
-        return text.indexOf(REPLACEMENT) < 0 ? text : checked(bytes);
+        return text.indexOf(REPLACEMENT) < 0 ? text : decodeStrictly(bytes);
     }
 
-    private static String checked(byte[] bytes) throws CharacterCodingException {
+    private static String decodeStrictly(byte[] bytes) throws CharacterCodingException {
         return StandardCharsets.UTF_8
                 .newDecoder()
                 .decode(ByteBuffer.wrap(bytes))

@@ -21,7 +21,7 @@ public final class UnicodeRepair {
     }
 
     /** A longer line is repaired in pieces of this many code points. */
-    static final int LONGEST_SEGMENT = 1_000_000;
+    static final int MAX_SEGMENT_LENGTH = 1_000_000;
 
     /** The limit on passes over a segment that keeps changing, for example because of nested character references. */
     static final int MAX_PASSES = 256;
@@ -41,13 +41,13 @@ public final class UnicodeRepair {
      *     disables ftfy's {@code fix_character_width} and {@code uncurl_quotes} for punctuation
      */
     public UnicodeRepair(Form form, boolean keepPunctuation) {
-        characters = keepPunctuation ? CharacterRepair.BUT_PUNCTUATION : CharacterRepair.ALL;
+        characters = keepPunctuation ? CharacterRepair.KEEP_PUNCTUATION : CharacterRepair.ALL;
         // The reference outputs use Unicode 14, so newer characters are not normalized.
         normalizer = new FilteredNormalizer2(base(form), new UnicodeSet("[:age=14.0:]").freeze());
         for (int c = 0; c < marks.length; c++) {
             marks[c] = (byte) marksOf((char) c);
         }
-        unsettled(form).forEach(range -> {
+        unstableRanges(form).forEach(range -> {
             for (int c = range.codepoint; c <= Math.min(range.codepointEnd, marks.length - 1); c++) {
                 marks[c] |= UNNORMALIZED;
             }
@@ -55,7 +55,7 @@ public final class UnicodeRepair {
     }
 
     /** The characters that may need normalization, depending on context. Text without them is always normalized. */
-    static Iterable<UnicodeSet.EntryRange> unsettled(Form form) {
+    static Iterable<UnicodeSet.EntryRange> unstableRanges(Form form) {
         return new UnicodeSet("[[:Cs:][[:age=14.0:]&[[:^ccc=0:][:^%s_QC=Yes:]]]]".formatted(form)).ranges();
     }
 
@@ -90,17 +90,17 @@ public final class UnicodeRepair {
         }
         CharBuilder out = null;
         int copied = 0;
-        boolean references = true;
+        boolean decodeReferences = true;
         for (int start = 0; start < text.length(); ) {
             int end = segmentEnd(text, start);
-            int found = marks(chars, start, end);
-            references &= (found & MARKUP) == 0;
-            if ((found & SUSPECT) != 0 && !MojibakeRule.isBad(text, start, end)) {
-                found &= ~SUSPECT;
+            int flags = marks(chars, start, end);
+            decodeReferences &= (flags & MARKUP) == 0;
+            if ((flags & SUSPECT) != 0 && !MojibakeRule.isBad(text, start, end)) {
+                flags &= ~SUSPECT;
             }
-            if (needsRepair(found, references)) {
+            if (needsRepair(flags, decodeReferences)) {
                 String segment = text.substring(start, end);
-                String repaired = repairSegment(segment, found, references);
+                String repaired = repairSegment(segment, flags, decodeReferences);
                 if (!repaired.equals(segment)) {
                     out = out == null ? new CharBuilder(chars.length + 16) : out;
                     out.append(chars, copied, start);
@@ -117,8 +117,8 @@ public final class UnicodeRepair {
         return out.toString();
     }
 
-    private static boolean needsRepair(int found, boolean references) {
-        return (found & ~(MARKUP | REFERENCE)) != 0 || (references && (found & REFERENCE) != 0);
+    private static boolean needsRepair(int flags, boolean decodeReferences) {
+        return (flags & ~(MARKUP | REFERENCE)) != 0 || (decodeReferences && (flags & REFERENCE) != 0);
     }
 
     private int marks(String text) {
@@ -126,28 +126,28 @@ public final class UnicodeRepair {
     }
 
     private int marks(char[] chars, int from, int to) {
-        int found = 0;
+        int flags = 0;
         for (int i = from; i < to; i++) {
-            found |= marks[chars[i]];
+            flags |= marks[chars[i]];
         }
-        return found;
+        return flags;
     }
 
     private static int segmentEnd(String text, int start) {
         int lineFeed = text.indexOf('\n', start);
         int end = lineFeed < 0 ? text.length() : lineFeed + 1;
-        if (end - start > LONGEST_SEGMENT && text.codePointCount(start, end) > LONGEST_SEGMENT) {
-            return text.offsetByCodePoints(start, LONGEST_SEGMENT);
+        if (end - start > MAX_SEGMENT_LENGTH && text.codePointCount(start, end) > MAX_SEGMENT_LENGTH) {
+            return text.offsetByCodePoints(start, MAX_SEGMENT_LENGTH);
         }
         return end;
     }
 
-    private String repairSegment(String segment, int marked, boolean references) {
+    private String repairSegment(String segment, int initialFlags, boolean decodeReferences) {
         String current = segment;
-        int found = marked;
-        for (int pass = 0; pass < MAX_PASSES && needsRepair(found, references); pass++) {
-            String next = references && (found & REFERENCE) != 0 ? HtmlReferences.decode(current) : current;
-            if (((next.equals(current) ? found : marks(next)) & SUSPECT) != 0) {
+        int flags = initialFlags;
+        for (int pass = 0; pass < MAX_PASSES && needsRepair(flags, decodeReferences); pass++) {
+            String next = decodeReferences && (flags & REFERENCE) != 0 ? HtmlReferences.decode(current) : current;
+            if (((next.equals(current) ? flags : marks(next)) & SUSPECT) != 0) {
                 next = EncodingRepair.repair(next);
             }
             next = normalized(characters.repair(next));
@@ -155,13 +155,13 @@ public final class UnicodeRepair {
                 break;
             }
             current = next;
-            found = marks(current);
+            flags = marks(current);
         }
         return current;
     }
 
     private String normalized(String text) {
-        boolean settled = (marks(text) & UNNORMALIZED) == 0 || normalizer.isNormalized(text);
-        return settled ? text : normalizer.normalize(text);
+        boolean alreadyNormalized = (marks(text) & UNNORMALIZED) == 0 || normalizer.isNormalized(text);
+        return alreadyNormalized ? text : normalizer.normalize(text);
     }
 }

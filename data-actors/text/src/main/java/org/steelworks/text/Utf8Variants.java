@@ -50,8 +50,8 @@ final class Utf8Variants {
             }
             value = value << 6 | (bytes[k] & 0x3F);
         }
-        int least = length == 2 ? 0x80 : length == 3 ? 0x800 : 0x10000;
+        int minValue = length == 2 ? 0x80 : length == 3 ? 0x800 : 0x10000;
         boolean longNul = lead == 0xC0 && value == 0;
-        return (value >= least && value <= Character.MAX_CODE_POINT) || longNul ? value : MALFORMED;
+        return (value >= minValue && value <= Character.MAX_CODE_POINT) || longNul ? value : MALFORMED;
     }
 }

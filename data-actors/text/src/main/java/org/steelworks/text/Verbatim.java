@@ -13,7 +13,7 @@ public final class Verbatim {
      */
     private static final int LINES_PER_STATEMENT = 5;
 
-    private static final int LEAST_STATEMENTS = 3;
+    private static final int MIN_STATEMENTS = 3;
 
     private final String text;
     private final char[] chars;
@@ -78,7 +78,7 @@ public final class Verbatim {
         }
         endBlock();
         inline.mark(unfenced, chars.length);
-        if (statements >= LEAST_STATEMENTS
+        if (statements >= MIN_STATEMENTS
                 && statements * LINES_PER_STATEMENT >= lines
                 && 2 * (statements + indented) >= lines) {
             found.set(0, text.stripTrailing().length());
@@ -87,8 +87,8 @@ public final class Verbatim {
     }
 
     private int lineEnd(int from) {
-        int feed = text.indexOf('\n', from);
-        return feed < 0 ? chars.length : feed;
+        int lineFeed = text.indexOf('\n', from);
+        return lineFeed < 0 ? chars.length : lineFeed;
     }
 
     /** Tildes directly below a line underline a heading, unless a language follows them. */

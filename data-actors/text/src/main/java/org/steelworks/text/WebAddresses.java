@@ -9,11 +9,11 @@ import java.util.List;
  * @param replacement the literal replacement for each URL
  */
 public record WebAddresses(String replacement) {
-    private static final List<String> HEADS = List.of("https://", "http://", "ftp://", "ftps://", "file://", "www.");
+    private static final List<String> PREFIXES = List.of("https://", "http://", "ftp://", "ftps://", "file://", "www.");
     /** Characters that terminate a URL. */
-    private static final String BORDERS = "<>\"`{}|\\^";
+    private static final String TERMINATORS = "<>\"`{}|\\^";
     /** Punctuation that belongs to the sentence if it is at the end of a URL. */
-    private static final String MARKS = ".,;:!?'*_";
+    private static final String TRAILING_PUNCTUATION = ".,;:!?'*_";
 
     /** Replaces all URLs. Returns the same instance if there are none. */
     public String replace(String text) {
@@ -35,11 +35,11 @@ public record WebAddresses(String replacement) {
     /** The length of the URL prefix at this index, or 0. */
     private static int head(String text, int at) {
         char c = text.charAt(at);
-        boolean maybe = c < 0x80 && "hfwHFW".indexOf(c) >= 0;
-        if (!maybe || (at > 0 && PythonCharacters.isAsciiLetterOrDigit(text.charAt(at - 1)))) {
+        boolean isCandidate = c < 0x80 && "hfwHFW".indexOf(c) >= 0;
+        if (!isCandidate || (at > 0 && PythonCharacters.isAsciiLetterOrDigit(text.charAt(at - 1)))) {
             return 0;
         }
-        for (String head : HEADS) {
+        for (String head : PREFIXES) {
             if (text.regionMatches(true, at, head, 0, head.length())) {
                 return head.length();
             }
@@ -51,7 +51,7 @@ public record WebAddresses(String replacement) {
     private static int end(String text, int start, int host) {
         int end = host;
         int open = 0;
-        while (end < text.length() && isPart(text.charAt(end))) {
+        while (end < text.length() && isUrlChar(text.charAt(end))) {
             char c = text.charAt(end);
             open += c == '(' ? 1 : 0;
             if (c == ')' && --open < 0) {
@@ -59,13 +59,13 @@ public record WebAddresses(String replacement) {
             }
             end++;
         }
-        while (end > host && MARKS.indexOf(text.charAt(end - 1)) >= 0) {
+        while (end > host && TRAILING_PUNCTUATION.indexOf(text.charAt(end - 1)) >= 0) {
             end--;
         }
         return end > host ? end : start;
     }
 
-    private static boolean isPart(char c) {
-        return c > ' ' && c < 0x7F && BORDERS.indexOf(c) < 0;
+    private static boolean isUrlChar(char c) {
+        return c > ' ' && c < 0x7F && TERMINATORS.indexOf(c) < 0;
     }
 }

@@ -24,7 +24,7 @@ final class ChineseConversionTest {
     }
 
     @Test
-    void shouldCutAtANulAndKeepTheObjectOtherwise() {
+    void shouldTruncateAtNulAndReturnSameInstanceIfUnchanged() {
         ChineseConversion conversion = new ChineseConversion(Map.of("甲乙", "1"), Map.of());
         assertThat(conversion.convert("甲\0乙")).isEqualTo("甲");
         assertThat(conversion.convert("\0")).isEmpty();
@@ -33,7 +33,7 @@ final class ChineseConversionTest {
     }
 
     @Test
-    void shouldRefuseATableThatIsNotOne() {
+    void shouldRejectInvalidTables() {
         assertThatThrownBy(() -> new ChineseConversion(Map.of(), Map.of("甲乙", "a")))
                 .hasMessageContaining("甲乙");
         assertThatThrownBy(() -> new ChineseConversion(Map.of("", "a"), Map.of()))

@@ -31,12 +31,12 @@ public final class FastTextCases {
         try {
             List<Case> cases = new ArrayList<>();
             for (String line : Files.readAllLines(file("cases.jsonl"))) {
-                JsonNode given = new ObjectMapper().readTree(line);
-                if (given.get("model").asText().equals(model)) {
+                JsonNode row = new ObjectMapper().readTree(line);
+                if (row.get("model").asText().equals(model)) {
                     cases.add(new Case(
-                            given.get("text").asText(),
-                            given.get("label").textValue(),
-                            given.get("score").asDouble()));
+                            row.get("text").asText(),
+                            row.get("label").textValue(),
+                            row.get("score").asDouble()));
                 }
             }
             return cases;

@@ -43,16 +43,16 @@ final class PythonCharactersTest {
     }
 
     @Test
-    void shouldHoldWhatTheirDefinitionsSay() {
-        shouldBe(PythonCharacters.AFTER_UNICODE_14, c -> age(c).compareTo(UNICODE_14) > 0);
-        shouldBe(PythonCharacters.LOWERED, c -> UCharacter.toLowerCase(c) != c || UCharacter.isUUppercase(c));
-        shouldBe(PythonCharacters.ALPHANUMERIC, c -> isOf(c, LETTER | NUMBER) && age(c).compareTo(UNICODE_14) <= 0);
-        shouldBe(PythonCharacters.ALPHABETIC, c -> isOf(c, LETTER) && age(c).compareTo(UNICODE_14) <= 0);
-        shouldBe(PythonCharacters.PUNCTUATION, c -> isOf(c, PUNCTUATION));
+    void shouldMatchTheirUnicodeDefinitions() {
+        assertMatches(PythonCharacters.AFTER_UNICODE_14, c -> age(c).compareTo(UNICODE_14) > 0);
+        assertMatches(PythonCharacters.LOWERED, c -> UCharacter.toLowerCase(c) != c || UCharacter.isUUppercase(c));
+        assertMatches(PythonCharacters.ALPHANUMERIC, c -> isOf(c, LETTER | NUMBER) && age(c).compareTo(UNICODE_14) <= 0);
+        assertMatches(PythonCharacters.ALPHABETIC, c -> isOf(c, LETTER) && age(c).compareTo(UNICODE_14) <= 0);
+        assertMatches(PythonCharacters.PUNCTUATION, c -> isOf(c, PUNCTUATION));
     }
 
     @Test
-    void shouldTakeForWordsWhatTheRegexModuleTakes() {
+    void shouldMatchWordCharactersOfTheRegexModule() {
         for (int c = 0; c <= Character.MAX_CODE_POINT; c++) {
             boolean word = UCharacter.hasBinaryProperty(c, UProperty.ALPHABETIC)
                     || isOf(c, WORD)
@@ -70,7 +70,7 @@ final class PythonCharactersTest {
         return (1 << UCharacter.getType(c) & types) != 0;
     }
 
-    private static void shouldBe(CodePointSet set, IntPredicate definition) {
+    private static void assertMatches(CodePointSet set, IntPredicate definition) {
         for (int c = 0; c <= Character.MAX_CODE_POINT; c++) {
             if (set.contains(c) != definition.test(c)) {
                 assertThat(set.contains(c)).as("%X", c).isEqualTo(definition.test(c));

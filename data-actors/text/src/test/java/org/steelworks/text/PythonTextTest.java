@@ -21,16 +21,16 @@ final class PythonTextTest {
                 "ẞÄ𐐀|ßä𐐨",
                 "ΑΣ'Β|ασ'β",
             })
-    void lowersAsPython(String given, String lowered) {
-        assertThat(PythonText.lower(given)).isEqualTo(lowered);
+    void lowersAsPython(String input, String lowered) {
+        assertThat(PythonText.lower(input)).isEqualTo(lowered);
     }
 
     @Test
     void leavesLettersYoungerThanUnicode14() {
         // U+A7DC was added in Unicode 16, so the sigma before it counts as word-final.
         assertThat(PythonText.lower("ΑΣ\uA7DCΒ")).isEqualTo("ας\uA7DCβ");
-        String small = "abc";
-        assertThat(PythonText.lower(small)).isSameAs(small);
+        String lowercase = "abc";
+        assertThat(PythonText.lower(lowercase)).isSameAs(lowercase);
     }
 
     @Test

@@ -93,7 +93,7 @@ final class UnicodeRepairTest {
     @Test
     void shouldCutOverlongLinesAtCodePoints() {
         // The second piece begins with a letter that the first piece's end would have composed with.
-        String text = "😀".repeat(UnicodeRepair.LONGEST_SEGMENT - 1) + "e" + "\u0301" + "x";
+        String text = "😀".repeat(UnicodeRepair.MAX_SEGMENT_LENGTH - 1) + "e" + "\u0301" + "x";
         assertThat(repair.repair(text)).isEqualTo(text);
     }
 
@@ -106,7 +106,7 @@ final class UnicodeRepairTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldKnowWhatIsNormalizedWhateverStandsBesideIt(UnicodeRepair.Form form) {
+    void shouldIdentifyCharactersThatAreNormalizedInAnyContext(UnicodeRepair.Form form) {
         UnicodeSet known = new UnicodeSet("[:age=14.0:]").freeze();
         Normalizer2 normalizer = new FilteredNormalizer2(
                 switch (form) {
@@ -116,13 +116,13 @@ final class UnicodeRepairTest {
                     case NFKD -> Normalizer2.getNFKDInstance();
                 },
                 known);
-        BitSet unsettled = new BitSet();
-        UnicodeRepair.unsettled(form).forEach(range -> unsettled.set(range.codepoint, range.codepointEnd + 1));
+        BitSet unstable = new BitSet();
+        UnicodeRepair.unstableRanges(form).forEach(range -> unstable.set(range.codepoint, range.codepointEnd + 1));
         for (char c = 0; c < 0xFFFF; c++) {
-            boolean settled = !Character.isSurrogate(c)
+            boolean stable = !Character.isSurrogate(c)
                     && normalizer.getCombiningClass(c) == 0
                     && normalizer.quickCheck(String.valueOf(c)) == Normalizer.YES;
-            assertThat(unsettled.get(c)).as("%X", (int) c).isEqualTo(!settled);
+            assertThat(unstable.get(c)).as("%X", (int) c).isEqualTo(!stable);
         }
     }
 }

@@ -62,18 +62,18 @@ public record Comparison(
      *
      * @param task a task or a group, or empty for all
      */
-    public List<Pair> pairs(String task, Shown shown) {
-        List<String> wanted = members.getOrDefault(task, List.of(task));
+    public List<Pair> pairs(String task, Shown filter) {
+        List<String> taskNames = members.getOrDefault(task, List.of(task));
         return pairs.stream()
-                .filter(pair -> shown.fits(pair.outcome()) && (task.isEmpty() || wanted.contains(pair.task())))
+                .filter(pair -> filter.matches(pair.outcome()) && (task.isEmpty() || taskNames.contains(pair.task())))
                 .sorted(Comparator.comparing(pair -> !pair.outcome().differ()))
                 .toList();
     }
 
     /** Reads the questions and answers of the given pairs from the samples files. */
-    public List<Question> read(List<Pair> some) throws IOException {
+    public List<Question> read(List<Pair> selected) throws IOException {
         List<Question> questions = new ArrayList<>();
-        for (Pair pair : some) {
+        for (Pair pair : selected) {
             questions.add(Question.of(
                     pair.task(),
                     pair.outcome(),
@@ -83,13 +83,13 @@ public record Comparison(
         return questions;
     }
 
-    private static JsonNode line(Path file, Pair.Place place) throws IOException {
+    private static JsonNode line(Path file, Pair.Place range) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw new NoSuchFileException(file + ": was removed, so its answers are gone; evaluate again");
         }
-        ByteBuffer bytes = ByteBuffer.allocate(place.length());
+        ByteBuffer bytes = ByteBuffer.allocate(range.length());
         try (FileChannel channel = FileChannel.open(file)) {
-            if (!Disk.read(channel, bytes, place.at())) {
+            if (!Disk.read(channel, bytes, range.at())) {
                 throw new InvalidTaskData(file + ": became shorter while it was read; compare again");
             }
         }

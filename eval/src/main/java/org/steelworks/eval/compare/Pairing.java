@@ -20,7 +20,7 @@ import org.steelworks.eval.source.InvalidTaskData;
 /** Reads two evaluations and matches their shared questions, one task at a time. */
 final class Pairing {
     /** The maximum number of task names listed in a message. */
-    private static final int NAMED = 5;
+    private static final int MAX_LISTED_NAMES = 5;
 
     private final ResultFiles firstFiles;
     private final ResultFiles secondFiles;
@@ -36,41 +36,41 @@ final class Pairing {
     }
 
     Comparison compare() throws IOException {
-        Set<String> one = names(first.path("configs"));
-        Set<String> other = names(second.path("configs"));
+        Set<String> firstTasks = names(first.path("configs"));
+        Set<String> secondTasks = names(second.path("configs"));
         Map<String, ComparedTask> tasks = new LinkedHashMap<>();
-        for (String task : one) {
-            if (other.contains(task)) {
+        for (String task : firstTasks) {
+            if (secondTasks.contains(task)) {
                 tasks.put(task, task(task));
             }
         }
         if (tasks.isEmpty()) {
             throw new InvalidTaskData("the two evaluations have no task in common: " + firstFiles.results() + " has "
-                    + some(one) + ", " + secondFiles.results() + " has " + some(other)
+                    + abbreviate(firstTasks) + ", " + secondFiles.results() + " has " + abbreviate(secondTasks)
                     + "; evaluate both models with the same --tasks, and both with --chat or without");
         }
         List<ComparedTask> rows = new ArrayList<>();
         Map<String, List<String>> members = new LinkedHashMap<>();
         for (String group : names(first.path("group_subtasks"))) {
-            List<String> of = new ArrayList<>(members(first, group));
-            of.retainAll(members(second, group));
-            of.retainAll(tasks.keySet());
-            if (!of.isEmpty()) {
-                members.put(group, of);
-                rows.add(group(group, of.stream().map(tasks::get).toList()));
+            List<String> sharedMembers = new ArrayList<>(members(first, group));
+            sharedMembers.retainAll(members(second, group));
+            sharedMembers.retainAll(tasks.keySet());
+            if (!sharedMembers.isEmpty()) {
+                members.put(group, sharedMembers);
+                rows.add(group(group, sharedMembers.stream().map(tasks::get).toList()));
             }
         }
         rows.addAll(tasks.values());
         List<Reason> remarks = new ArrayList<>();
         asked(remarks, tasks.keySet());
-        alone(remarks, one, other, ReasonCode.ONLY_IN_FIRST);
-        alone(remarks, other, one, ReasonCode.ONLY_IN_SECOND);
+        remarkOnUnmatched(remarks, firstTasks, secondTasks, ReasonCode.ONLY_IN_FIRST);
+        remarkOnUnmatched(remarks, secondTasks, firstTasks, ReasonCode.ONLY_IN_SECOND);
         return new Comparison(
                 firstFiles,
                 secondFiles,
                 first.path("model_name").asText(),
                 second.path("model_name").asText(),
-                AskedRule.ofAll(first, second),
+                AskedRule.ofEvaluations(first, second),
                 rows,
                 remarks,
                 pairs,
@@ -83,21 +83,21 @@ final class Pairing {
         return names;
     }
 
-    private static String some(Set<String> names) {
-        List<String> begin = names.stream().limit(NAMED).toList();
-        return String.join(", ", begin) + (names.size() > NAMED ? " and " + (names.size() - NAMED) + " more" : "");
+    private static String abbreviate(Set<String> names) {
+        List<String> listed = names.stream().limit(MAX_LISTED_NAMES).toList();
+        return String.join(", ", listed) + (names.size() > MAX_LISTED_NAMES ? " and " + (names.size() - MAX_LISTED_NAMES) + " more" : "");
     }
 
     private static Set<String> without(Set<String> all, Set<String> others) {
-        Set<String> left = new LinkedHashSet<>(all);
-        left.removeAll(others);
-        return left;
+        Set<String> remaining = new LinkedHashSet<>(all);
+        remaining.removeAll(others);
+        return remaining;
     }
 
-    private static void alone(List<Reason> remarks, Set<String> here, Set<String> there, ReasonCode which) {
-        Set<String> alone = without(here, there);
-        if (!alone.isEmpty()) {
-            remarks.add(which.of(some(alone)));
+    private static void remarkOnUnmatched(List<Reason> remarks, Set<String> tasks, Set<String> otherTasks, ReasonCode code) {
+        Set<String> unmatched = without(tasks, otherTasks);
+        if (!unmatched.isEmpty()) {
+            remarks.add(code.of(abbreviate(unmatched)));
         }
     }
 
@@ -121,27 +121,27 @@ final class Pairing {
     private ComparedTask task(String task) throws IOException {
         List<Reason> remarks = new ArrayList<>();
         Tally tally = Tally.NONE;
-        long otherPrompts = 0;
+        long differentPrompts = 0;
         Path firstSamples = firstFiles.samples(task);
         Path secondSamples = secondFiles.samples(task);
-        if (isThere(firstSamples, remarks) && isThere(secondSamples, remarks)) {
-            Map<String, SampleIndex.Sample> one = samples(firstSamples, remarks);
+        if (checkExists(firstSamples, remarks) && checkExists(secondSamples, remarks)) {
+            Map<String, SampleIndex.Sample> firstByQuestion = samples(firstSamples, remarks);
             for (Map.Entry<String, SampleIndex.Sample> line :
                     samples(secondSamples, remarks).entrySet()) {
-                SampleIndex.Sample earlier = one.get(line.getKey());
-                SampleIndex.Sample later = line.getValue();
-                if (earlier != null && earlier.judged() && later.judged()) {
-                    Outcome outcome = Outcome.of(earlier.right(), later.right());
+                SampleIndex.Sample firstSample = firstByQuestion.get(line.getKey());
+                SampleIndex.Sample secondSample = line.getValue();
+                if (firstSample != null && firstSample.judged() && secondSample.judged()) {
+                    Outcome outcome = Outcome.of(firstSample.correct(), secondSample.correct());
                     tally = tally.plus(outcome);
-                    otherPrompts += earlier.prompt().equals(later.prompt()) ? 0 : 1;
-                    pairs.add(new Pair(task, outcome, earlier.place(), later.place()));
+                    differentPrompts += firstSample.prompt().equals(secondSample.prompt()) ? 0 : 1;
+                    pairs.add(new Pair(task, outcome, firstSample.place(), secondSample.place()));
                 }
             }
         }
-        return row(task, tally, otherPrompts, AskedRule.ofTask(first, second, task), remarks);
+        return row(task, tally, differentPrompts, AskedRule.ofTask(first, second, task), remarks);
     }
 
-    private static boolean isThere(Path samples, List<Reason> remarks) {
+    private static boolean checkExists(Path samples, List<Reason> remarks) {
         if (Files.isRegularFile(samples)) {
             return true;
         }
@@ -151,7 +151,7 @@ final class Pairing {
 
     private static Map<String, SampleIndex.Sample> samples(Path file, List<Reason> remarks) throws IOException {
         SampleIndex index = SampleIndex.read(file);
-        if (index.torn()) {
+        if (index.truncated()) {
             remarks.add(ReasonCode.SAMPLES_TRUNCATED.of(file.getFileName()));
         }
         return index.samples();
@@ -159,25 +159,25 @@ final class Pairing {
 
     private ComparedTask group(String name, List<ComparedTask> members) {
         Tally tally = Tally.NONE;
-        long otherPrompts = 0;
+        long differentPrompts = 0;
         Set<Difference> differences = new LinkedHashSet<>(AskedRule.ofTask(first, second, name));
-        Set<String> one = members(first, name);
-        Set<String> other = members(second, name);
-        if (!one.equals(other)) {
-            differences.add(new Difference("subjects", some(without(one, other)), some(without(other, one))));
+        Set<String> firstMembers = members(first, name);
+        Set<String> secondMembers = members(second, name);
+        if (!firstMembers.equals(secondMembers)) {
+            differences.add(new Difference("subjects", abbreviate(without(firstMembers, secondMembers)), abbreviate(without(secondMembers, firstMembers))));
         }
         for (ComparedTask member : members) {
             tally = tally.plus(member.tally());
-            otherPrompts += member.otherPrompts();
+            differentPrompts += member.otherPrompts();
             differences.addAll(member.differences());
         }
-        return row(name, tally, otherPrompts, List.copyOf(differences), new ArrayList<>());
+        return row(name, tally, differentPrompts, List.copyOf(differences), new ArrayList<>());
     }
 
     private ComparedTask row(
-            String name, Tally tally, long otherPrompts, List<Difference> differences, List<Reason> remarks) {
+            String name, Tally tally, long differentPrompts, List<Difference> differences, List<Reason> remarks) {
         String metric = Stream.of("acc", ScoreReport.BITS_PER_BYTE)
-                .filter(one -> score(first, name, one) != null || score(second, name, one) != null)
+                .filter(candidate -> score(first, name, candidate) != null || score(second, name, candidate) != null)
                 .findFirst()
                 .orElse("loss");
         return new ComparedTask(
@@ -187,7 +187,7 @@ final class Pairing {
                 score(first, name, metric),
                 score(second, name, metric),
                 tally,
-                otherPrompts,
+                differentPrompts,
                 differences,
                 remarks);
     }
@@ -196,10 +196,10 @@ final class Pairing {
      * Adds a remark if the question sets differ, because scores cover all questions but tallies only the shared ones.
      */
     private void asked(List<Reason> remarks, Set<String> tasks) {
-        long one = asked(first, tasks);
-        long other = asked(second, tasks);
-        if (!pairs.isEmpty() && (one != pairs.size() || other != pairs.size())) {
-            remarks.add(ReasonCode.QUESTIONS_DIFFER.of(one, other, pairs.size()));
+        long firstCount = asked(first, tasks);
+        long secondCount = asked(second, tasks);
+        if (!pairs.isEmpty() && (firstCount != pairs.size() || secondCount != pairs.size())) {
+            remarks.add(ReasonCode.QUESTIONS_DIFFER.of(firstCount, secondCount, pairs.size()));
         }
     }
 

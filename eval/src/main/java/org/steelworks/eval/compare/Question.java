@@ -16,7 +16,7 @@ import org.steelworks.eval.task.answer.ChoiceItem;
 public record Question(
         String task, Outcome outcome, String text, List<String> options, String right, Answer first, Answer second) {
     /** The maximum number of characters shown of a text, since a model's output can be very long. */
-    static final int LONGEST = 20_000;
+    static final int MAX_CHARS = 20_000;
 
     /**
      * One model's answer.
@@ -38,31 +38,31 @@ public record Question(
         List<String> options = new ArrayList<>();
         ChoiceItem.LETTERS.stream()
                 .filter(doc::has)
-                .forEach(letter -> options.add(cut(doc.path(letter).asText())));
-        doc.path("choices").forEach(option -> options.add(cut(option.asText())));
-        String right = doc.path("gold").isInt()
+                .forEach(letter -> options.add(truncate(doc.path(letter).asText())));
+        doc.path("choices").forEach(option -> options.add(truncate(option.asText())));
+        String reference = doc.path("gold").isInt()
                 ? Character.toString('A' + Math.floorMod(doc.path("gold").intValue(), 26))
-                : cut(first.path("target").asText());
+                : truncate(first.path("target").asText());
         String text = Stream.of("Question", "question", "prompt")
                 .filter(doc::has)
                 .findFirst()
                 .map(name -> doc.path(name).asText())
                 .orElseGet(doc::toString);
-        return new Question(task, outcome, cut(text), options, right, answer(first), answer(second));
+        return new Question(task, outcome, truncate(text), options, reference, answer(first), answer(second));
     }
 
     private static Answer answer(JsonNode line) {
-        JsonNode said = line.path("resps").path(0).path(0);
+        JsonNode response = line.path("resps").path(0).path(0);
         return new Answer(
-                cut(line.path("prediction").asText()),
+                truncate(line.path("prediction").asText()),
                 line.path("rule").asText(),
                 line.path("no_answer").asDouble() > 0 && line.path("doc").has(ChoiceItem.LETTERS.get(0)),
-                said.isTextual() ? cut(said.asText()) : "");
+                response.isTextual() ? truncate(response.asText()) : "");
     }
 
-    private static String cut(String text) {
-        return text.length() <= LONGEST
+    private static String truncate(String text) {
+        return text.length() <= MAX_CHARS
                 ? text
-                : text.substring(0, text.offsetByCodePoints(0, text.codePointCount(0, LONGEST) - 1)) + "…";
+                : text.substring(0, text.offsetByCodePoints(0, text.codePointCount(0, MAX_CHARS) - 1)) + "…";
     }
 }

@@ -30,11 +30,11 @@ final class SampleIndex {
      * @param judged whether the line has an {@code acc} value
      * @param prompt the hash of the prompt, or empty if the line has none
      */
-    record Sample(Pair.Place place, boolean judged, boolean right, String prompt) {}
+    record Sample(Pair.Place place, boolean judged, boolean correct, String prompt) {}
 
     private final Map<String, Sample> samples = new LinkedHashMap<>();
-    private final Map<String, Integer> seen = new HashMap<>();
-    private boolean torn;
+    private final Map<String, Integer> occurrences = new HashMap<>();
+    private boolean truncated;
 
     private SampleIndex() {}
 
@@ -54,7 +54,7 @@ final class SampleIndex {
             throw damaged(file, e);
         } catch (JsonParseException e) {
             if (isLastLine(file, e.getLocation().getByteOffset())) {
-                index.torn = true;
+                index.truncated = true;
                 return index;
             }
             throw damaged(file, e);
@@ -70,9 +70,9 @@ final class SampleIndex {
     }
 
     /** Whether no newline follows the offset. Every complete line ends with one. */
-    private static boolean isLastLine(Path file, long place) throws IOException {
+    private static boolean isLastLine(Path file, long offset) throws IOException {
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-            in.skipNBytes(Math.min(place, Files.size(file)));
+            in.skipNBytes(Math.min(offset, Files.size(file)));
             int next = in.read();
             while (next >= 0 && next != '\n') {
                 next = in.read();
@@ -82,11 +82,11 @@ final class SampleIndex {
     }
 
     private void add(JsonParser parser, Path file) throws IOException {
-        long at = parser.currentTokenLocation().getByteOffset();
+        long offset = parser.currentTokenLocation().getByteOffset();
         String question = null;
         String prompt = "";
         boolean judged = false;
-        boolean right = false;
+        boolean correct = false;
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String field = parser.currentName();
             JsonToken value = parser.nextToken();
@@ -96,7 +96,7 @@ final class SampleIndex {
                 prompt = parser.getText();
             } else if (field.equals("acc") && value.isNumeric()) {
                 judged = true;
-                right = parser.getDoubleValue() > 0;
+                correct = parser.getDoubleValue() > 0;
             } else {
                 parser.skipChildren();
             }
@@ -105,10 +105,10 @@ final class SampleIndex {
             throw new InvalidTaskData(file + ", line " + (samples.size() + 1)
                     + ": has no doc_hash, which identifies the question; this file was not written by steel eval");
         }
-        int length = (int) (parser.currentLocation().getByteOffset() - at);
+        int length = (int) (parser.currentLocation().getByteOffset() - offset);
         // some benchmarks contain a question twice
-        int time = seen.merge(question, 1, Integer::sum);
-        samples.put(question + "#" + time, new Sample(new Pair.Place(at, length), judged, right, prompt));
+        int occurrence = occurrences.merge(question, 1, Integer::sum);
+        samples.put(question + "#" + occurrence, new Sample(new Pair.Place(offset, length), judged, correct, prompt));
     }
 
     /** The samples by question, in file order. */
@@ -117,7 +117,7 @@ final class SampleIndex {
     }
 
     /** Whether the last line is incomplete and was skipped. */
-    boolean torn() {
-        return torn;
+    boolean truncated() {
+        return truncated;
     }
 }

@@ -14,7 +14,7 @@ public enum Shown {
     NEITHER,
     ALL;
 
-    boolean fits(Outcome outcome) {
+    boolean matches(Outcome outcome) {
         return switch (this) {
             case DIFFER -> outcome.differ();
             case FIRST -> outcome == Outcome.FIRST;
@@ -25,7 +25,7 @@ public enum Shown {
     }
 
     /** The name used in URLs. */
-    public String word() {
+    public String urlName() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -10,22 +10,22 @@ final class SignTest {
      *
      * @return the p-value, or 1 if there are no such questions
      */
-    static double chance(long first, long second) {
-        long all = first + second;
-        long fewer = Math.min(first, second);
-        if (2 * fewer == all) {
+    static double pValue(long first, long second) {
+        long total = first + second;
+        long smaller = Math.min(first, second);
+        if (2 * smaller == total) {
             return 1;
         }
         // compute C(n, k) / 2^n in log space, because both terms overflow a double for thousands of questions
-        double log = -all * StrictMath.log(2);
-        for (long i = 1; i <= fewer; i++) {
-            log += StrictMath.log((all - fewer + i) / (double) i);
+        double log = -total * StrictMath.log(2);
+        for (long i = 1; i <= smaller; i++) {
+            log += StrictMath.log((total - smaller + i) / (double) i);
         }
         double term = StrictMath.exp(log);
         double tail = 0;
-        for (long i = fewer; i >= 0; i--) {
+        for (long i = smaller; i >= 0; i--) {
             tail += term;
-            term *= i / (double) (all - i + 1);
+            term *= i / (double) (total - i + 1);
         }
         return Math.min(1, 2 * tail);
     }

@@ -29,7 +29,7 @@ public record Tally(long both, long first, long second, long neither) {
     }
 
     /** The p-value of the exact two-sided sign test. */
-    public double chance() {
-        return SignTest.chance(first, second);
+    public double pValue() {
+        return SignTest.pValue(first, second);
     }
 }

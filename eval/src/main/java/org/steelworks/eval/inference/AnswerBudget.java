@@ -16,27 +16,27 @@ public final class AnswerBudget implements Generator.TokenListener {
     private final int answerTokens;
     private boolean opened;
     private boolean closed;
-    private int used;
+    private int usedTokens;
 
-    /** @param startsInside whether the prompt has opened the reasoning block */
-    public AnswerBudget(Tokenizer tokenizer, boolean startsInside, int reasoningTokens, int answerTokens) {
+    /** @param startsInReasoning whether the prompt has opened the reasoning block */
+    public AnswerBudget(Tokenizer tokenizer, boolean startsInReasoning, int reasoningTokens, int answerTokens) {
         this.stream = new TextStream(tokenizer, text::append);
-        this.opened = startsInside;
+        this.opened = startsInReasoning;
         this.reasoningTokens = reasoningTokens;
         this.answerTokens = answerTokens;
     }
 
     @Override
     public boolean onToken(Completion.Token token) {
-        int searched = text.length() - Reasoning.CLOSE.length();
+        int searchStart = text.length() - Reasoning.CLOSE.length();
         stream.onToken(token);
-        used++;
+        usedTokens++;
         opened = opened || text.toString().stripLeading().startsWith(Reasoning.OPEN);
-        if (opened && !closed && text.indexOf(Reasoning.CLOSE, searched) >= 0) {
+        if (opened && !closed && text.indexOf(Reasoning.CLOSE, searchStart) >= 0) {
             closed = true;
-            used = 0;
+            usedTokens = 0;
         }
-        return used < (opened && !closed ? reasoningTokens : answerTokens);
+        return usedTokens < (opened && !closed ? reasoningTokens : answerTokens);
     }
 
     /** The maximum number of output tokens. */

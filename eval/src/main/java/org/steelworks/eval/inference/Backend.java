@@ -13,8 +13,8 @@ import org.steelworks.gpu.model.MicroBatchLoss;
  * thread.
  */
 interface Backend extends AutoCloseable {
-    /** @param remembered the size of the decoder's prefix cache in bytes */
-    Decoder<?> decoder(long remembered);
+    /** @param prefixCacheBytes the size of the decoder's prefix cache in bytes */
+    Decoder<?> decoder(long prefixCacheBytes);
 
     /** Computes the next-token cross-entropy of a block. */
     MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled);

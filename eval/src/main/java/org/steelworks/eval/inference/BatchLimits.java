@@ -15,7 +15,7 @@ record BatchLimits(ModelSize size, int rows, long memory) {
     private static final int CPU_ROWS = 16;
 
     /** Most answers end within this many tokens. */
-    private static final int USUAL_TOKENS = 512;
+    private static final int TYPICAL_TOKENS = 512;
 
     /** @param torchRows the batch size for the libtorch backend, whose KV caches are off-heap */
     static BatchLimits onCpu(ModelSize size, int torchRows, long heap) {
@@ -32,10 +32,10 @@ record BatchLimits(ModelSize size, int rows, long memory) {
      * Returns the number of new tokens to reserve memory for initially. Reserving for the longest possible answers
      * would leave batch rows empty.
      */
-    int firstTokens(int promptLength, int wanted) {
-        int tokens = wanted;
-        while (tokens > USUAL_TOKENS && bytes(promptLength, tokens) > memory / rows) {
-            tokens = Math.max(USUAL_TOKENS, tokens / 2);
+    int initialTokens(int promptLength, int maxNewTokens) {
+        int tokens = maxNewTokens;
+        while (tokens > TYPICAL_TOKENS && bytes(promptLength, tokens) > memory / rows) {
+            tokens = Math.max(TYPICAL_TOKENS, tokens / 2);
         }
         return tokens;
     }

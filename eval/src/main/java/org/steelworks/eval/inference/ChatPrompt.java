@@ -34,17 +34,17 @@ public final class ChatPrompt {
     private final ChatRenderer renderer;
     private final String source;
     private final Clock clock;
-    private final OptionalInt end;
+    private final OptionalInt endToken;
 
     private ChatPrompt(Tokenizer tokenizer, ChatTemplateText text, Clock clock) throws InvalidTokenizer {
         this.tokenizer = tokenizer;
         this.renderer = tokenizer.renderer(read(text));
         this.source = text.text();
         this.clock = clock;
-        this.end = end(tokenizer, renderer.endToken());
+        this.endToken = endToken(tokenizer, renderer.endToken());
     }
 
-    private static OptionalInt end(Tokenizer tokenizer, String token) {
+    private static OptionalInt endToken(Tokenizer tokenizer, String token) {
         if (token.isEmpty()) {
             return tokenizer.special().eos();
         }
@@ -117,8 +117,8 @@ public final class ChatPrompt {
     }
 
     /** The token that ends an answer, or empty if there is none. */
-    public OptionalInt end() {
-        return end;
+    public OptionalInt endToken() {
+        return endToken;
     }
 
     /** The model's tool call formats, or empty if the template's format cannot be parsed. */

@@ -21,16 +21,16 @@ public record ContinuationScores(LanguageModel model) {
      * @param continuations sequences of at least one token
      */
     public List<Likelihood> of(int[] prompt, List<int[]> continuations, BooleanSupplier cancelled) {
-        Map<IntBuffer, float[]> behind = new HashMap<>();
+        Map<IntBuffer, float[]> logitsByPrefix = new HashMap<>();
         List<Likelihood> scores = new ArrayList<>();
         for (int[] continuation : continuations) {
             Likelihood score = Likelihood.CERTAIN;
-            for (int read = 0; read < continuation.length; read++) {
-                int[] ids = Arrays.copyOf(prompt, prompt.length + read);
-                System.arraycopy(continuation, 0, ids, prompt.length, read);
-                float[] vocabulary =
-                        behind.computeIfAbsent(IntBuffer.wrap(ids), key -> model.nextTokenLogits(ids, cancelled));
-                score = score.then(vocabulary, continuation[read]);
+            for (int position = 0; position < continuation.length; position++) {
+                int[] ids = Arrays.copyOf(prompt, prompt.length + position);
+                System.arraycopy(continuation, 0, ids, prompt.length, position);
+                float[] logits =
+                        logitsByPrefix.computeIfAbsent(IntBuffer.wrap(ids), key -> model.nextTokenLogits(ids, cancelled));
+                score = score.append(logits, continuation[position]);
             }
             scores.add(score);
         }

@@ -15,12 +15,12 @@ import org.steelworks.gpu.generate.Sampling;
  * A model's default sampling settings from {@code generation_config.json}. Missing keys take the defaults of
  * transformers.
  *
- * @param samples whether to sample by default instead of decoding greedily
+ * @param doSample whether to sample by default instead of decoding greedily
  */
 public record GenerationDefaults(
-        boolean samples, double temperature, int topK, double topP, double minP, double repetitionPenalty) {
+        boolean doSample, double temperature, int topK, double topP, double minP, double repetitionPenalty) {
     private static final String FILE = "generation_config.json";
-    private static final int USUAL_TOP_K = 50;
+    private static final int DEFAULT_TOP_K = 50;
 
     /**
      * A request's sampling options. Empty options take the model's defaults.
@@ -37,7 +37,7 @@ public record GenerationDefaults(
         public static final Wish NONE =
                 new Wish(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
-        private boolean draws() {
+        private boolean requestsSampling() {
             return temperature.isPresent() || topK.isPresent() || topP.isPresent() || minP.orElse(0.0) > 0;
         }
     }
@@ -48,31 +48,31 @@ public record GenerationDefaults(
      * @param base a replacement for the adapter's base model, or null
      */
     public static GenerationDefaults of(Path model, Path base) throws IOException {
-        boolean ofBase = PeftConfig.isIn(model) && !Files.exists(model.resolve(FILE));
-        Path file = (ofBase ? PeftConfig.read(model, base).baseFolder() : model).resolve(FILE);
+        boolean useBase = PeftConfig.isIn(model) && !Files.exists(model.resolve(FILE));
+        Path file = (useBase ? PeftConfig.read(model, base).baseFolder() : model).resolve(FILE);
         JsonNode config = Files.isRegularFile(file)
                 ? CanonicalJson.read(Files.readString(file, StandardCharsets.UTF_8), file.toString())
                 : CanonicalJson.read("{}", FILE);
         return new GenerationDefaults(
                 config.path("do_sample").asBoolean(false),
                 config.path("temperature").asDouble(1),
-                config.path("top_k").asInt(USUAL_TOP_K),
+                config.path("top_k").asInt(DEFAULT_TOP_K),
                 config.path("top_p").asDouble(1),
                 config.path("min_p").asDouble(0),
                 config.path("repetition_penalty").asDouble(1));
     }
 
     /** Merges a request's options with these defaults. */
-    public Sampling sampling(Wish wish, long seed, Adjustments adjustments) {
-        double penalty = wish.repetitionPenalty.orElse(repetitionPenalty);
-        if (!samples && !wish.draws()) {
+    public Sampling sampling(Wish overrides, long seed, Adjustments adjustments) {
+        double penalty = overrides.repetitionPenalty.orElse(repetitionPenalty);
+        if (!doSample && !overrides.requestsSampling()) {
             return new Sampling(0, 0, 1, penalty, seed, adjustments);
         }
         return new Sampling(
-                wish.temperature.orElse(temperature),
-                wish.topK.orElse(topK),
-                wish.topP.orElse(topP),
-                wish.minP.orElse(minP),
+                overrides.temperature.orElse(temperature),
+                overrides.topK.orElse(topK),
+                overrides.topP.orElse(topP),
+                overrides.minP.orElse(minP),
                 penalty,
                 seed,
                 adjustments);

@@ -53,12 +53,12 @@ public final class GenerationQueue implements AutoCloseable {
 
         private void begin(BatchGenerator<?> generator) {
             // libtorch allocates the whole cache now, and the CPU decoder adds pages as it needs them
-            int most = limits.size().paged() ? job.settings.maxNewTokens() : reservedTokens;
-            open.add(this);
+            int maxTokens = limits.size().paged() ? job.settings.maxNewTokens() : reservedTokens;
+            active.add(this);
             try {
-                makeRoom.accept(BatchGenerator.capacity(limits.size().spec(), job.prompt.length, most));
+                ensureCapacity.accept(BatchGenerator.capacity(limits.size().spec(), job.prompt.length, maxTokens));
                 Generator.Request request =
-                        new Generator.Request(most, job.settings.sampling(), job.settings.stopIds());
+                        new Generator.Request(maxTokens, job.settings.sampling(), job.settings.stopIds());
                 generator.begin(job.prompt, request, this, cancelled);
             } catch (RuntimeException e) {
                 onFailure(e);
@@ -73,25 +73,25 @@ public final class GenerationQueue implements AutoCloseable {
             }
             if (tokens.size() == reservedTokens && reservedTokens < job.settings.maxNewTokens()) {
                 reservedTokens++;
-                outgrown = !limits.size().paged() || (open.size() > 1 && reservedBytes() > limits.memory());
+                outgrown = !limits.size().paged() || (active.size() > 1 && reservedBytes() > limits.memory());
             }
             return !outgrown;
         }
 
         @Override
-        public void onEnd(Completion.End how) {
-            open.remove(this);
-            end = how;
-            if (outgrown && how != Completion.End.STOP_TOKEN) {
+        public void onEnd(Completion.End reason) {
+            active.remove(this);
+            end = reason;
+            if (outgrown && reason != Completion.End.STOP_TOKEN) {
                 waiting.addFirst(new Attempt(job, job.settings.maxNewTokens()));
             } else {
-                ended.add(this);
+                finished.add(this);
             }
         }
 
         @Override
         public void onFailure(RuntimeException cause) {
-            open.remove(this);
+            active.remove(this);
             if (failure == null) {
                 failure = cause;
             }
@@ -100,19 +100,19 @@ public final class GenerationQueue implements AutoCloseable {
 
     private final BatchLimits limits;
     private final SharedGenerator.OnDevice device;
-    private final IntConsumer makeRoom;
+    private final IntConsumer ensureCapacity;
     private final BooleanSupplier cancelled;
     private final Deque<Attempt> waiting = new ArrayDeque<>();
-    private final List<Attempt> open = new ArrayList<>();
-    private final Deque<Attempt> ended = new ArrayDeque<>();
+    private final List<Attempt> active = new ArrayList<>();
+    private final Deque<Attempt> finished = new ArrayDeque<>();
     private RuntimeException failure;
 
-    /** @param makeRoom prepares the device for a sequence with the given number of positions, or throws */
+    /** @param ensureCapacity prepares the device for a sequence with the given number of positions, or throws */
     GenerationQueue(
-            BatchLimits limits, SharedGenerator.OnDevice device, IntConsumer makeRoom, BooleanSupplier cancelled) {
+            BatchLimits limits, SharedGenerator.OnDevice device, IntConsumer ensureCapacity, BooleanSupplier cancelled) {
         this.limits = limits;
         this.device = device;
-        this.makeRoom = makeRoom;
+        this.ensureCapacity = ensureCapacity;
         this.cancelled = cancelled;
     }
 
@@ -122,7 +122,7 @@ public final class GenerationQueue implements AutoCloseable {
     }
 
     /**
-     * Queues a prompt. Call {@link #awaitRoom} between prompts to keep the queue short.
+     * Queues a prompt. Call {@link #awaitFreeRow} between prompts to keep the queue short.
      *
      * @param listeners gives a new listener for each attempt
      */
@@ -132,12 +132,12 @@ public final class GenerationQueue implements AutoCloseable {
             Supplier<Generator.TokenListener> listeners,
             Receiver receiver) {
         Job job = new Job(prompt, settings, listeners, receiver);
-        waiting.add(new Attempt(job, limits.firstTokens(prompt.length, settings.maxNewTokens())));
+        waiting.add(new Attempt(job, limits.initialTokens(prompt.length, settings.maxNewTokens())));
     }
 
     /** Generates until a row is free. */
-    public void awaitRoom() throws IOException {
-        generateWhile(() -> waiting.size() + open.size() >= limits.rows());
+    public void awaitFreeRow() throws IOException {
+        generateWhile(() -> waiting.size() + active.size() >= limits.rows());
     }
 
     /** Generates until every completion is delivered. */
@@ -147,11 +147,11 @@ public final class GenerationQueue implements AutoCloseable {
 
     /** Generates while the condition holds and work is left. A failure is thrown once the other open sequences are delivered. */
     public void generateWhile(BooleanSupplier condition) throws IOException {
-        while (failure == null && waiting.size() + open.size() > 0 && condition.getAsBoolean()) {
+        while (failure == null && waiting.size() + active.size() > 0 && condition.getAsBoolean()) {
             advance();
         }
         if (failure != null) {
-            while (!open.isEmpty()) {
+            while (!active.isEmpty()) {
                 advance();
             }
             throw failure;
@@ -166,23 +166,23 @@ public final class GenerationQueue implements AutoCloseable {
             while (failure == null && !waiting.isEmpty() && fits(waiting.peek())) {
                 waiting.remove().begin(generator);
             }
-            int before = open.size();
+            int activeBefore = active.size();
             do {
                 generator.advance();
-            } while (before > 0 && open.size() == before);
+            } while (activeBefore > 0 && active.size() == activeBefore);
         });
-        while (!ended.isEmpty()) {
-            Attempt done = ended.remove();
+        while (!finished.isEmpty()) {
+            Attempt done = finished.remove();
             done.job.receiver.accept(new Completion(done.tokens, done.end));
         }
     }
 
     private boolean fits(Attempt next) {
-        return open.isEmpty() || (open.size() < limits.rows() && reservedBytes() + next.bytes() <= limits.memory());
+        return active.isEmpty() || (active.size() < limits.rows() && reservedBytes() + next.bytes() <= limits.memory());
     }
 
     private long reservedBytes() {
-        return open.stream().mapToLong(Attempt::bytes).sum();
+        return active.stream().mapToLong(Attempt::bytes).sum();
     }
 
     /** Discards unfinished sequences. */

@@ -28,8 +28,8 @@ public final class GpuRoom {
 
     /** @throws DeviceMissingException when the GPU cannot compute the model, or cannot hold it */
     static GpuRoom require(String name, ModelSize size, GpuBudget gpu) {
-        refusal(name, size, gpu, 1, MIN_POSITIONS).ifPresent(why -> {
-            throw new DeviceMissingException(why);
+        refusal(name, size, gpu, 1, MIN_POSITIONS).ifPresent(reason -> {
+            throw new DeviceMissingException(reason);
         });
         return new GpuRoom(name, size, gpu);
     }
@@ -41,24 +41,24 @@ public final class GpuRoom {
     public static Optional<String> refusal(String name, ModelSize size, GpuBudget gpu, int rows, int positions) {
         return CudaSupportRule.refusal(
                         size.spec().attention().headSize(), size.device().precision(), gpu.capability())
-                .or(() -> size.onGpu(rows).refusal(gpu, positions).map(needs -> "the model " + name + " " + needs));
+                .or(() -> size.onGpu(rows).refusal(gpu, positions).map(requirement -> "the model " + name + " " + requirement));
     }
 
     long prefixBytes() {
-        return oneRow.cacheRoom(gpu.usableBytes()) / PREFIX_DIVISOR;
+        return oneRow.cacheBudget(gpu.usableBytes()) / PREFIX_DIVISOR;
     }
 
     /** The bytes left for the KV caches of active sequences when the prefix cache is full. */
-    long openBytes(int rows) {
+    long activeBytes(int rows) {
         InferenceFit fit = rows == 1 ? oneRow : size.onGpu(rows);
-        return Math.max(0, fit.cacheRoom(gpu.usableBytes()) - prefixBytes());
+        return Math.max(0, fit.cacheBudget(gpu.usableBytes()) - prefixBytes());
     }
 
     /** @throws DeviceMissingException when a sequence cannot fit even alone */
     void requireSequence(int positions) {
-        oneRow.sequenceRefusal(gpu, positions).ifPresent(needs -> {
+        oneRow.sequenceRefusal(gpu, positions).ifPresent(requirement -> {
             throw new DeviceMissingException(
-                    "with a sequence of " + positions + " tokens, the model " + name + " " + needs);
+                    "with a sequence of " + positions + " tokens, the model " + name + " " + requirement);
         });
     }
 }

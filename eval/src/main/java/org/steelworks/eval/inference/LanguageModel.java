@@ -41,13 +41,13 @@ import org.steelworks.text.tokens.Tokenizer;
  * <p>Thread-safe, but must not be called from the device thread.
  */
 public final class LanguageModel implements AutoCloseable {
-    private static final int MOST_WAITING = 64;
+    private static final int MAX_QUEUED_CALLS = 64;
 
     /** The prefix cache has room for this many sequences of full length. */
-    private static final int KEPT_SEQUENCES = 4;
+    private static final int PREFIX_CACHE_SEQUENCES = 4;
 
     /** The CPU decoder's prefix cache is limited to the heap size divided by this number. */
-    private static final int KEPT_HEAP_DIVISOR = 16;
+    private static final int PREFIX_CACHE_HEAP_DIVISOR = 16;
 
     private final String name;
     private final ModelSpec spec;
@@ -61,10 +61,10 @@ public final class LanguageModel implements AutoCloseable {
     /** The decoder for all calls except {@link #share}, which creates its own. */
     private Decoder<?> decoder;
     /** Empty unless the model was fine-tuned with Steelworks. */
-    private Optional<TrainedPrompt> trained = Optional.empty();
+    private Optional<TrainedPrompt> trainedPrompt = Optional.empty();
 
     /** Overrides the model's chat template, for example to turn thinking on or off. */
-    private Optional<ChatTemplateText> switched = Optional.empty();
+    private Optional<ChatTemplateText> templateOverride = Optional.empty();
 
     private List<Integer> endTokens = List.of();
 
@@ -83,51 +83,51 @@ public final class LanguageModel implements AutoCloseable {
      *
      * @param path any path that {@link ModelFolder#open} accepts
      * @param tokenizer the tokenizer's folder, or null to use the tokenizer stored with the model, if any
-     * @param on the device to run on
+     * @param modelDevice the device to run on
      * @throws IOException if the model or tokenizer cannot be read, or they do not match
      */
-    public static LanguageModel load(Path path, Path tokenizer, ModelDevice on) throws IOException {
-        return load(new ModelChoice(path, tokenizer, null, Thinking.AUTO), on);
+    public static LanguageModel load(Path path, Path tokenizer, ModelDevice modelDevice) throws IOException {
+        return load(new ModelChoice(path, tokenizer, null, Thinking.AUTO), modelDevice);
     }
 
     /** Loads a model with the user's overrides. */
-    public static LanguageModel load(ModelChoice choice, ModelDevice on) throws IOException {
-        return load(choice, on, size -> {});
+    public static LanguageModel load(ModelChoice choice, ModelDevice modelDevice) throws IOException {
+        return load(choice, modelDevice, size -> {});
     }
 
     /**
      * Loads a model after a memory check.
      *
-     * @param room receives the model's size before the weights are read, and throws if the model does not fit
+     * @param memoryCheck receives the model's size before the weights are read, and throws if the model does not fit
      */
-    public static LanguageModel load(ModelChoice choice, ModelDevice on, Consumer<ModelSize> room) throws IOException {
+    public static LanguageModel load(ModelChoice choice, ModelDevice modelDevice, Consumer<ModelSize> memoryCheck) throws IOException {
         try (ModelFolder folder = ModelFolder.open(choice.path(), choice.base())) {
-            ModelSize size = ModelSize.of(folder, on);
-            room.accept(size);
-            Optional<Tokenizer> words = openTokenizer(folder, choice.tokenizer());
+            ModelSize size = ModelSize.of(folder, modelDevice);
+            memoryCheck.accept(size);
+            Optional<Tokenizer> loadedTokenizer = openTokenizer(folder, choice.tokenizer());
             try {
-                Optional<TrainedPrompt> trained = TrainedPrompt.of(folder, choice.tokenizer());
-                List<Integer> endTokens = endTokens(folder, trained);
-                Optional<ChatTemplateText> switched = words.isEmpty() || choice.thinking() == Thinking.AUTO
+                Optional<TrainedPrompt> trainedPrompt = TrainedPrompt.of(folder, choice.tokenizer());
+                List<Integer> endTokens = endTokens(folder, trainedPrompt);
+                Optional<ChatTemplateText> templateOverride = loadedTokenizer.isEmpty() || choice.thinking() == Thinking.AUTO
                         ? Optional.empty()
-                        : withThinking(words.get(), trained, choice.thinking());
-                LanguageModel model = start(folder.name(), size, folder.notes(), folder.source(), words, on);
-                model.trained = trained;
-                model.switched = switched;
+                        : withThinking(loadedTokenizer.get(), trainedPrompt, choice.thinking());
+                LanguageModel model = start(folder.name(), size, folder.notes(), folder.source(), loadedTokenizer, modelDevice);
+                model.trainedPrompt = trainedPrompt;
+                model.templateOverride = templateOverride;
                 model.endTokens = endTokens;
                 return model;
             } catch (IOException | RuntimeException e) {
-                words.ifPresent(Tokenizer::close);
+                loadedTokenizer.ifPresent(Tokenizer::close);
                 throw e;
             }
         }
     }
 
-    private static List<Integer> endTokens(ModelFolder folder, Optional<TrainedPrompt> trained) throws IOException {
+    private static List<Integer> endTokens(ModelFolder folder, Optional<TrainedPrompt> trainedPrompt) throws IOException {
         return ModelUsage.endIds(
                 folder.huggingFace().isPresent()
                         ? ModelUsage.generationOf(folder.huggingFace().get())
-                        : trained.map(TrainedPrompt::generation).orElse(null));
+                        : trainedPrompt.map(TrainedPrompt::generation).orElse(null));
     }
 
     /** The end tokens from the model's generation settings. Llama 3 has several. */
@@ -140,15 +140,15 @@ public final class LanguageModel implements AutoCloseable {
      *
      * @param tokenizer the tokenizer's folder, or null for none
      */
-    public static LanguageModel untrained(ModelSpec spec, long seed, Path tokenizer, ModelDevice on)
+    public static LanguageModel untrained(ModelSpec spec, long seed, Path tokenizer, ModelDevice modelDevice)
             throws IOException {
-        Optional<Tokenizer> words = tokenizer == null ? Optional.empty() : Optional.of(Tokenizer.open(tokenizer));
+        Optional<Tokenizer> loadedTokenizer = tokenizer == null ? Optional.empty() : Optional.of(Tokenizer.open(tokenizer));
         try {
             WeightSource initial =
                     (parameter, first, out) -> ParameterInit.fill(parameter, seed, first, out.asFloatBuffer());
-            return start("untrained", ModelSize.of(spec, false, on), List.of(), initial, words, on);
+            return start("untrained", ModelSize.of(spec, false, modelDevice), List.of(), initial, loadedTokenizer, modelDevice);
         } catch (IOException | RuntimeException e) {
-            words.ifPresent(Tokenizer::close);
+            loadedTokenizer.ifPresent(Tokenizer::close);
             throw e;
         }
     }
@@ -159,9 +159,9 @@ public final class LanguageModel implements AutoCloseable {
             List<String> notes,
             WeightSource weights,
             Optional<Tokenizer> tokenizer,
-            ModelDevice on)
+            ModelDevice modelDevice)
             throws IOException {
-        if (on.int8() && !size.paged()) {
+        if (modelDevice.int8() && !size.paged()) {
             throw new IOException("--quantize int8 needs a dense model, --device cpu, --precision fp32 and a CPU with"
                     + " FMA, and the model " + name + " does not run that way: omit --quantize");
         }
@@ -172,49 +172,49 @@ public final class LanguageModel implements AutoCloseable {
                     + " this process may use " + (heap >> 20) + " MiB: try --quantize int8, or raise the limit with"
                     + " STEEL_JVM_FLAGS=-XmxSIZE");
         }
-        List<String> all = new ArrayList<>(notes);
-        if (on.placement() == Placement.HOST && !KernelChoice.hasFma()) {
-            all.add("This CPU has no FMA, so libtorch computes the model. Answers may then depend on --threads, --slots"
+        List<String> allNotes = new ArrayList<>(notes);
+        if (modelDevice.placement() == Placement.HOST && !KernelChoice.hasFma()) {
+            allNotes.add("This CPU has no FMA, so libtorch computes the model. Answers may then depend on --threads, --slots"
                     + " and the CPU.");
         }
         DeviceThread device = size.paged()
-                ? DeviceThread.startWithoutLibtorch(MOST_WAITING)
-                : DeviceThread.start(on.placement(), new DeviceSettings(on.threads(), MOST_WAITING));
-        LanguageModel model = new LanguageModel(name, size, List.copyOf(all), tokenizer, device);
-        model.open(weights, on);
+                ? DeviceThread.startWithoutLibtorch(MAX_QUEUED_CALLS)
+                : DeviceThread.start(modelDevice.placement(), new DeviceSettings(modelDevice.threads(), MAX_QUEUED_CALLS));
+        LanguageModel model = new LanguageModel(name, size, List.copyOf(allNotes), tokenizer, device);
+        model.open(weights, modelDevice);
         return model;
     }
 
-    private static Optional<Tokenizer> openTokenizer(ModelFolder folder, Path given) throws IOException {
-        Optional<Path> place = Optional.ofNullable(given).or(folder::tokenizer);
-        if (place.isEmpty()) {
+    private static Optional<Tokenizer> openTokenizer(ModelFolder folder, Path override) throws IOException {
+        Optional<Path> path = Optional.ofNullable(override).or(folder::tokenizer);
+        if (path.isEmpty()) {
             return Optional.empty();
         }
-        Tokenizer words = Tokenizer.open(place.get());
+        Tokenizer loadedTokenizer = Tokenizer.open(path.get());
         try {
-            folder.checkTokenizer(words);
+            folder.checkTokenizer(loadedTokenizer);
         } catch (IOException e) {
-            words.close();
+            loadedTokenizer.close();
             throw e;
         }
-        return Optional.of(words);
+        return Optional.of(loadedTokenizer);
     }
 
-    private void open(WeightSource weights, ModelDevice on) throws IOException {
+    private void open(WeightSource weights, ModelDevice modelDevice) throws IOException {
         ParameterTable table = ParameterTable.of(spec);
-        long kept = KEPT_SEQUENCES * size.cacheBytes(spec.maxPositions());
-        long heap = Runtime.getRuntime().maxMemory() / KEPT_HEAP_DIVISOR;
+        long prefixCacheBytes = PREFIX_CACHE_SEQUENCES * size.cacheBytes(spec.maxPositions());
+        long heap = Runtime.getRuntime().maxMemory() / PREFIX_CACHE_HEAP_DIVISOR;
         try {
-            if (on.isGpu()) {
+            if (modelDevice.isGpu()) {
                 gpu = GpuRoom.require(name, size, device.call("measure the GPU", GpuProbe::require));
-                kept = Math.min(kept, gpu.prefixBytes());
+                prefixCacheBytes = Math.min(prefixCacheBytes, gpu.prefixBytes());
             }
             backend = device.call(
                     "load the model",
                     () -> size.paged()
-                            ? VectorBackend.open(table, weights, on)
-                            : TorchBackend.open(table, weights, on));
-            decoder = backend.decoder(size.paged() ? Math.min(kept, heap) : kept);
+                            ? VectorBackend.open(table, weights, modelDevice)
+                            : TorchBackend.open(table, weights, modelDevice));
+            decoder = backend.decoder(size.paged() ? Math.min(prefixCacheBytes, heap) : prefixCacheBytes);
         } catch (RuntimeException e) {
             device.close();
             if (e instanceof IllegalStateException && e.getCause() instanceof IOException unreadable) {
@@ -263,27 +263,27 @@ public final class LanguageModel implements AutoCloseable {
 
     /** Switches to the plain prompt format. Call this before sharing the model with another thread. */
     public void usePlainFormat() throws IOException {
-        switched = Optional.of(TemplateRule.plain(tokenizer()));
+        templateOverride = Optional.of(TemplateRule.plain(tokenizer()));
     }
 
     /** The Jinja source of {@link #chat}, or empty if neither training nor the tokenizer provides one. */
     public Optional<ChatTemplateText> chatTemplate() throws IOException {
-        return switched.isPresent() ? switched : template(tokenizer(), trained);
+        return templateOverride.isPresent() ? templateOverride : template(tokenizer(), trainedPrompt);
     }
 
-    private static Optional<ChatTemplateText> template(Tokenizer words, Optional<TrainedPrompt> trained)
+    private static Optional<ChatTemplateText> template(Tokenizer loadedTokenizer, Optional<TrainedPrompt> trainedPrompt)
             throws IOException {
-        return trained.isEmpty() ? TemplateRule.untrained(words) : trained.map(TrainedPrompt::template);
+        return trainedPrompt.isEmpty() ? TemplateRule.untrained(loadedTokenizer) : trainedPrompt.map(TrainedPrompt::template);
     }
 
     private static Optional<ChatTemplateText> withThinking(
-            Tokenizer words, Optional<TrainedPrompt> trained, Thinking thinking) throws IOException {
-        Optional<ChatTemplateText> own = template(words, trained);
-        if (own.isEmpty() && thinking == Thinking.ON) {
+            Tokenizer loadedTokenizer, Optional<TrainedPrompt> trainedPrompt, Thinking thinking) throws IOException {
+        Optional<ChatTemplateText> modelTemplate = template(loadedTokenizer, trainedPrompt);
+        if (modelTemplate.isEmpty() && thinking == Thinking.ON) {
             throw new InvalidTokenizer(
-                    words + " has no chat template, so there is no thinking to turn on: omit --thinking");
+                    loadedTokenizer + " has no chat template, so there is no thinking to turn on: omit --thinking");
         }
-        return own.isEmpty() ? own : Optional.of(ThinkingRule.apply(own.get(), thinking, "--thinking"));
+        return modelTemplate.isEmpty() ? modelTemplate : Optional.of(ThinkingRule.apply(modelTemplate.get(), thinking, "--thinking"));
     }
 
     /**
@@ -291,7 +291,7 @@ public final class LanguageModel implements AutoCloseable {
      * training.
      */
     public boolean isFineTuned() {
-        return trained.isPresent();
+        return trainedPrompt.isPresent();
     }
 
     public boolean hasTokenizer() {
@@ -312,7 +312,7 @@ public final class LanguageModel implements AutoCloseable {
     public float[] nextTokenLogits(int[] ids, BooleanSupplier cancelled) {
         checkLength(ids.length);
         return onDevice("logits", () -> {
-            makeRoom(ids.length);
+            ensureCapacity(ids.length);
             return decoder.read(ids, -1, cancelled).logits();
         });
     }
@@ -334,16 +334,16 @@ public final class LanguageModel implements AutoCloseable {
      * can share its computation.
      */
     public List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled) {
-        for (Continuation text : continuations) {
-            checkLength(text.ids().length - 1);
-            int last = text.ids()[text.ids().length - 1];
+        for (Continuation continuation : continuations) {
+            checkLength(continuation.ids().length - 1);
+            int last = continuation.ids()[continuation.ids().length - 1];
             if (last < 0 || last >= spec.vocabSize()) {
                 throw new IllegalArgumentException(
                         "token id " + last + " is outside the vocabulary of " + spec.vocabSize());
             }
         }
         return onDevice("likelihoods", () -> {
-            continuations.forEach(text -> makeRoom(text.ids().length - 1));
+            continuations.forEach(continuation -> ensureCapacity(continuation.ids().length - 1));
             return backend.likelihoods(continuations, cancelled);
         });
     }
@@ -353,7 +353,7 @@ public final class LanguageModel implements AutoCloseable {
             int[] prompt, Generator.Request request, Generator.TokenListener listener, BooleanSupplier cancelled) {
         checkLength(prompt.length);
         return onDevice("generation", () -> {
-            makeRoom(BatchGenerator.capacity(spec, prompt.length, request.maxNewTokens()));
+            ensureCapacity(BatchGenerator.capacity(spec, prompt.length, request.maxNewTokens()));
             return new Generator(decoder).generate(prompt, request, listener, cancelled);
         });
     }
@@ -364,7 +364,7 @@ public final class LanguageModel implements AutoCloseable {
      * @return a generator that must be closed before the model
      */
     public SharedGenerator share(SharedGenerator.Limits limits) {
-        return new SharedGenerator(size, limits, driver(backend.decoder(limits.remembered()), limits.rows()));
+        return new SharedGenerator(size, limits, driver(backend.decoder(limits.prefixCacheBytes()), limits.rows()));
     }
 
     /**
@@ -376,30 +376,30 @@ public final class LanguageModel implements AutoCloseable {
     public GenerationQueue queue(int torchCpuRows, BooleanSupplier cancelled) {
         BatchLimits limits = gpu == null
                 ? BatchLimits.onCpu(size, torchCpuRows, Runtime.getRuntime().maxMemory())
-                : new BatchLimits(size, BatchLimits.GPU_ROWS, gpu.openBytes(BatchLimits.GPU_ROWS));
+                : new BatchLimits(size, BatchLimits.GPU_ROWS, gpu.activeBytes(BatchLimits.GPU_ROWS));
         return queue(limits, cancelled);
     }
 
     /** The GPU bytes available for the KV caches of {@link #share} when no prefix is cached. Unlimited on a CPU. */
-    public long cacheRoom(int rows) {
-        return gpu == null ? Long.MAX_VALUE : gpu.openBytes(rows) + gpu.prefixBytes();
+    public long cacheBudget(int rows) {
+        return gpu == null ? Long.MAX_VALUE : gpu.activeBytes(rows) + gpu.prefixBytes();
     }
 
     GenerationQueue queue(BatchLimits limits, BooleanSupplier cancelled) {
-        return new GenerationQueue(limits, driver(decoder, limits.rows()), this::makeRoom, cancelled);
+        return new GenerationQueue(limits, driver(decoder, limits.rows()), this::ensureCapacity, cancelled);
     }
 
-    private SharedGenerator.OnDevice driver(Decoder<?> with, int rows) {
-        BatchGenerator<?> generator = new BatchGenerator<>(with, rows);
-        return (what, body) -> onDevice(what, () -> {
+    private SharedGenerator.OnDevice driver(Decoder<?> batchDecoder, int rows) {
+        BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, rows);
+        return (description, body) -> onDevice(description, () -> {
             body.accept(generator);
             return null;
         });
     }
 
     /** Refuses a sequence that cannot fit the GPU, and empties the prefix cache for one that needs its memory. Device thread only. */
-    private void makeRoom(int positions) {
-        if (gpu != null && size.cacheBytes(positions) > gpu.openBytes(1)) {
+    private void ensureCapacity(int positions) {
+        if (gpu != null && size.cacheBytes(positions) > gpu.activeBytes(1)) {
             gpu.requireSequence(positions);
             decoder.clear();
         }
@@ -413,8 +413,8 @@ public final class LanguageModel implements AutoCloseable {
         }
     }
 
-    private <T> T onDevice(String what, Callable<T> body) {
-        return device.call(what, body);
+    private <T> T onDevice(String description, Callable<T> body) {
+        return device.call(description, body);
     }
 
     @Override

@@ -43,7 +43,7 @@ public final class ModelFolder implements Closeable {
     private final ModelSpec spec;
     private final WeightSource source;
     private final Closeable owner;
-    private final List<Path> tokenizerPlaces;
+    private final List<Path> tokenizerPaths;
     private final List<String> notes;
 
     /** Null for a checkpoint. */
@@ -55,7 +55,7 @@ public final class ModelFolder implements Closeable {
             String tokenizerDigest,
             ModelSpec spec,
             S source,
-            List<Path> tokenizerPlaces,
+            List<Path> tokenizerPaths,
             List<String> notes) {
         this.name = name;
         this.origin = origin;
@@ -63,7 +63,7 @@ public final class ModelFolder implements Closeable {
         this.spec = spec;
         this.source = source;
         this.owner = source;
-        this.tokenizerPlaces = tokenizerPlaces;
+        this.tokenizerPaths = tokenizerPaths;
         this.notes = new ArrayList<>(notes);
     }
 
@@ -118,7 +118,7 @@ public final class ModelFolder implements Closeable {
         CheckpointLocation.Found found = Files.exists(folder.resolve(Manifest.FILE))
                 ? new CheckpointLocation.Found(CheckpointFolder.open(new DirectoryStore(folder), ""), List.of())
                 : CheckpointLocation.newest(folder, checkpoint -> null);
-        return of(found, new CheckpointWeights(found.checkpoint()), placesAround(folder));
+        return of(found, new CheckpointWeights(found.checkpoint()), tokenizerCandidates(folder));
     }
 
     /** Whether a path is a PEFT adapter, a LoRA checkpoint or a LoRA run. */
@@ -150,8 +150,8 @@ public final class ModelFolder implements Closeable {
         }
         CheckpointLocation.Found found = CheckpointLocation.find(folder);
         return hasLora(found)
-                ? of(found, AdaptedModel.of(found.checkpoint(), base), placesAround(folder))
-                : of(found, new CheckpointWeights(found.checkpoint()), placesAround(folder));
+                ? of(found, AdaptedModel.of(found.checkpoint(), base), tokenizerCandidates(folder))
+                : of(found, new CheckpointWeights(found.checkpoint()), tokenizerCandidates(folder));
     }
 
     private static boolean hasLora(CheckpointLocation.Found found) {
@@ -159,8 +159,8 @@ public final class ModelFolder implements Closeable {
     }
 
     /** Opens a PEFT adapter. Its tokenizer and generation settings default to those of the base model. */
-    private static ModelFolder ofPeft(Path folder, String name, Path otherBase) throws IOException {
-        AdaptedModel model = AdaptedModel.ofPeft(folder, otherBase);
+    private static ModelFolder ofPeft(Path folder, String name, Path baseOverride) throws IOException {
+        AdaptedModel model = AdaptedModel.ofPeft(folder, baseOverride);
         Path base = model.base().folder();
         String origin = "adapter " + nameOf(folder, String.valueOf(folder.getFileName())) + " on "
                 + nameOf(base, String.valueOf(base.getFileName()));
@@ -171,14 +171,14 @@ public final class ModelFolder implements Closeable {
     }
 
     /** A checkpoint whose weights are verified as they are read. It stays readable if its run deletes it. */
-    public static ModelFolder checking(CheckpointLocation.Found found) throws IOException {
+    public static ModelFolder openVerifying(CheckpointLocation.Found found) throws IOException {
         return hasLora(found)
                 ? of(found, AdaptedModel.of(found.checkpoint()), List.of())
                 : of(found, CheckpointWeights.checking(found.checkpoint()), List.of());
     }
 
     private static <S extends WeightSource & Closeable> ModelFolder of(
-            CheckpointLocation.Found found, S weights, List<Path> tokenizerPlaces) {
+            CheckpointLocation.Found found, S weights, List<Path> tokenizerPaths) {
         CheckpointFolder checkpoint = found.checkpoint();
         CheckpointFacts facts = checkpoint.manifest().facts();
         return new ModelFolder(
@@ -189,17 +189,17 @@ public final class ModelFolder implements Closeable {
                         ? adapted.base().spec()
                         : facts.model().base(),
                 weights,
-                tokenizerPlaces,
+                tokenizerPaths,
                 found.passedOver());
     }
 
-    /** {@code owner/name@commit} for the folder of a hub model, and {@code otherwise} for any other. */
-    public static String nameOf(Path folder, String otherwise) {
-        return HubName.ofSnapshot(folder).map(HubName::toString).orElse(otherwise);
+    /** {@code owner/name@commit} for the folder of a hub model, and {@code fallback} for any other. */
+    public static String nameOf(Path folder, String fallback) {
+        return HubName.ofSnapshot(folder).map(HubName::toString).orElse(fallback);
     }
 
     /** A run keeps its tokenizer in {@code tokenizer}; the path may be the run, its checkpoints, or one of them. */
-    private static List<Path> placesAround(Path folder) {
+    private static List<Path> tokenizerCandidates(Path folder) {
         return Stream.iterate(folder, f -> f != null, Path::getParent)
                 .limit(3)
                 .map(f -> f.resolve(TOKENIZER))
@@ -224,19 +224,19 @@ public final class ModelFolder implements Closeable {
      * @throws IOException if it does not match
      */
     public void checkTokenizer(Path tokenizer) throws IOException {
-        try (Tokenizer words = Tokenizer.open(tokenizer)) {
-            checkTokenizer(words);
+        try (Tokenizer tokenizerToCheck = Tokenizer.open(tokenizer)) {
+            checkTokenizer(tokenizerToCheck);
         }
     }
 
-    void checkTokenizer(Tokenizer words) throws IOException {
-        if (words.largestId() >= spec.vocabSize()) {
-            throw new IOException(words + " has ids up to " + words.largestId() + ", but the model " + name
+    void checkTokenizer(Tokenizer tokenizerToCheck) throws IOException {
+        if (tokenizerToCheck.largestId() >= spec.vocabSize()) {
+            throw new IOException(tokenizerToCheck + " has ids up to " + tokenizerToCheck.largestId() + ", but the model " + name
                     + " has vocab_size " + spec.vocabSize()
                     + ": they do not match; specify the model's own tokenizer with --tokenizer");
         }
-        if (tokenizerDigest != null && !words.hasDigest(tokenizerDigest)) {
-            throw new IOException(words + " has digest " + words.digest() + ", the model " + name + " was trained with "
+        if (tokenizerDigest != null && !tokenizerToCheck.hasDigest(tokenizerDigest)) {
+            throw new IOException(tokenizerToCheck + " has digest " + tokenizerToCheck.digest() + ", the model " + name + " was trained with "
                     + tokenizerDigest + ": give that tokenizer with --tokenizer");
         }
     }
@@ -264,8 +264,8 @@ public final class ModelFolder implements Closeable {
 
     /** The folder of the tokenizer stored with the model, if any. */
     public Optional<Path> tokenizer() {
-        return tokenizerPlaces.stream()
-                .filter(place -> TOKENIZER_FILES.stream().anyMatch(file -> Files.isRegularFile(place.resolve(file))))
+        return tokenizerPaths.stream()
+                .filter(path -> TOKENIZER_FILES.stream().anyMatch(file -> Files.isRegularFile(path.resolve(file))))
                 .findFirst();
     }
 

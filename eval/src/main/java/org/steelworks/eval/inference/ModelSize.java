@@ -25,23 +25,23 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared 
         public static final Shared NONE = new Shared("", 0);
     }
 
-    static ModelSize of(ModelFolder folder, ModelDevice on) throws IOException {
-        ModelSize base = of(folder.spec(), folder.isBf16(), on);
-        String key = PackedBase.key(folder.source(), on.int8());
+    static ModelSize of(ModelFolder folder, ModelDevice modelDevice) throws IOException {
+        ModelSize base = of(folder.spec(), folder.isBf16(), modelDevice);
+        String key = PackedBase.key(folder.source(), modelDevice.int8());
         if (!base.paged || key.isEmpty()) {
             return base;
         }
-        long adapter = folder.source() instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
-        return new ModelSize(base.spec, base.weightBytes + adapter, true, new Shared(key, base.weightBytes), on);
+        long adapterBytes = folder.source() instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
+        return new ModelSize(base.spec, base.weightBytes + adapterBytes, true, new Shared(key, base.weightBytes), modelDevice);
     }
     /** @param bf16 whether the model's files store the weights in bf16 */
-    public static ModelSize of(ModelSpec spec, boolean bf16, ModelDevice on) {
+    public static ModelSize of(ModelSpec spec, boolean bf16, ModelDevice modelDevice) {
         ParameterTable table = ParameterTable.of(spec);
-        if (!on.usesCpuDecoder(spec)) {
-            return new ModelSize(spec, InferenceFit.weightBytes(spec, on.precision()), false, Shared.NONE, on);
+        if (!modelDevice.usesCpuDecoder(spec)) {
+            return new ModelSize(spec, InferenceFit.weightBytes(spec, modelDevice.precision()), false, Shared.NONE, modelDevice);
         }
-        WeightFormat format = on.int8() ? WeightFormat.INT8 : bf16 ? WeightFormat.BF16 : WeightFormat.FP32;
-        return new ModelSize(spec, PackedWeights.bytes(table, format), true, Shared.NONE, on);
+        WeightFormat format = modelDevice.int8() ? WeightFormat.INT8 : bf16 ? WeightFormat.BF16 : WeightFormat.FP32;
+        return new ModelSize(spec, PackedWeights.bytes(table, format), true, Shared.NONE, modelDevice);
     }
 
     /** The size of one sequence's KV cache. */
@@ -57,13 +57,13 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared 
         return new InferenceFit(spec, device.precision(), rows);
     }
 
-    /** The model's total device memory, including {@code caches} bytes of KV caches. */
-    public long bytes(int rows, long caches) {
-        return device.isGpu() ? onGpu(rows).bytes(caches) : weightBytes + caches;
+    /** The model's total device memory, including {@code cacheBytes} bytes of KV caches. */
+    public long bytes(int rows, long cacheBytes) {
+        return device.isGpu() ? onGpu(rows).bytes(cacheBytes) : weightBytes + cacheBytes;
     }
 
     /** The bytes of {@code memory} that remain for KV caches. */
-    public long cacheRoom(int rows, long memory) {
-        return device.isGpu() ? onGpu(rows).cacheRoom(memory) : memory - weightBytes;
+    public long cacheBudget(int rows, long memory) {
+        return device.isGpu() ? onGpu(rows).cacheBudget(memory) : memory - weightBytes;
     }
 }

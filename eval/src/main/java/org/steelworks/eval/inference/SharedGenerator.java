@@ -30,13 +30,13 @@ public final class SharedGenerator implements AutoCloseable {
      * @param rows the batch size. With libtorch, it affects the last bits of the results.
      * @param waiting the maximum number of queued requests
      * @param memory the bytes available for the KV caches of active sequences
-     * @param remembered the size of the prefix cache in bytes
+     * @param prefixCacheBytes the size of the prefix cache in bytes
      */
-    public record Limits(int rows, int waiting, long memory, long remembered) {}
+    public record Limits(int rows, int waiting, long memory, long prefixCacheBytes) {}
 
     /** Runs an action with the generator on the device thread and waits for it to finish. */
     interface OnDevice {
-        void run(String what, Consumer<BatchGenerator<?>> body);
+        void run(String description, Consumer<BatchGenerator<?>> body);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedGenerator.class);
@@ -46,32 +46,32 @@ public final class SharedGenerator implements AutoCloseable {
 
     /** Forwards events to a request's listener and releases the request's memory reservation when it finishes. */
     private final class Followed implements WritingListener {
-        private final Wanted wanted;
+        private final Wanted job;
 
-        private Followed(Wanted wanted) {
-            this.wanted = wanted;
+        private Followed(Wanted job) {
+            this.job = job;
         }
 
         @Override
         public void onPrompt(List<TopLogProbs> scores) {
-            wanted.listener.onPrompt(scores);
+            job.listener.onPrompt(scores);
         }
 
         @Override
         public boolean onToken(Completion.Token token) {
-            return wanted.listener.onToken(token);
+            return job.listener.onToken(token);
         }
 
         @Override
         public void onEnd(Completion.End end) {
-            finished(wanted);
-            wanted.listener.onEnd(end);
+            release(job);
+            job.listener.onEnd(end);
         }
 
         @Override
         public void onFailure(RuntimeException cause) {
-            finished(wanted);
-            fail(wanted, cause);
+            release(job);
+            fail(job, cause);
         }
     }
 
@@ -80,8 +80,8 @@ public final class SharedGenerator implements AutoCloseable {
     private final OnDevice device;
     private final Thread thread;
     private final Deque<Wanted> waiting = new ArrayDeque<>();
-    private int writing;
-    private long used;
+    private int activeCount;
+    private long reservedBytes;
     private boolean closed;
 
     /** @param device runs actions on the model's device thread. {@code LanguageModel#share} provides it. */
@@ -113,32 +113,32 @@ public final class SharedGenerator implements AutoCloseable {
     }
 
     /** Reports a failure. An exception from the listener is only logged, so that other requests continue. */
-    private static void fail(Wanted wanted, RuntimeException cause) {
+    private static void fail(Wanted job, RuntimeException cause) {
         try {
-            wanted.listener.onFailure(cause);
+            job.listener.onFailure(cause);
         } catch (RuntimeException e) {
             LOG.warn("a sequence failed, and its listener failed too", e);
         }
     }
 
-    private synchronized void finished(Wanted wanted) {
-        writing--;
-        used -= wanted.bytes;
+    private synchronized void release(Wanted job) {
+        activeCount--;
+        reservedBytes -= job.bytes;
     }
 
     private void loop() {
         for (List<Wanted> next = next(); next != null; next = next()) {
-            Deque<Wanted> toBegin = new ArrayDeque<>(next);
+            Deque<Wanted> toStart = new ArrayDeque<>(next);
             try {
                 device.run("write", generator -> {
-                    while (!toBegin.isEmpty()) {
-                        begin(generator, toBegin.remove());
+                    while (!toStart.isEmpty()) {
+                        begin(generator, toStart.remove());
                     }
                     generator.advance();
                 });
             } catch (RuntimeException | Error e) {
                 LOG.warn("a generation step failed, so all active sequences failed", e);
-                giveUp(toBegin, e);
+                failAll(toStart, e);
             }
         }
     }
@@ -146,9 +146,9 @@ public final class SharedGenerator implements AutoCloseable {
     /**
      * Fails all admitted sequences after an error that is not specific to one of them, so that no caller waits forever.
      */
-    private void giveUp(Collection<Wanted> notBegun, Throwable cause) {
-        IllegalStateException told = new IllegalStateException("the model cannot generate now: " + cause, cause);
-        notBegun.forEach(wanted -> new Followed(wanted).onFailure(told));
+    private void failAll(Collection<Wanted> notStarted, Throwable cause) {
+        IllegalStateException failure = new IllegalStateException("the model cannot generate now: " + cause, cause);
+        notStarted.forEach(job -> new Followed(job).onFailure(failure));
         try {
             device.run("end all sequences", BatchGenerator::close);
         } catch (RuntimeException | Error e) {
@@ -159,21 +159,21 @@ public final class SharedGenerator implements AutoCloseable {
         }
     }
 
-    private void begin(BatchGenerator<?> generator, Wanted wanted) {
-        Followed followed = new Followed(wanted);
+    private void begin(BatchGenerator<?> generator, Wanted job) {
+        Followed trackingListener = new Followed(job);
         try {
-            generator.begin(wanted.prompt, wanted.request, followed, wanted.cancelled);
+            generator.begin(job.prompt, job.request, trackingListener, job.cancelled);
         } catch (RuntimeException e) {
-            followed.onFailure(e);
+            trackingListener.onFailure(e);
         }
     }
 
     /** Returns the requests to start in the next step, or null if closed. Blocks while there is no work. */
     private List<Wanted> next() {
-        List<Wanted> gone = new ArrayList<>();
+        List<Wanted> cancelledJobs = new ArrayList<>();
         List<Wanted> next = new ArrayList<>();
         synchronized (this) {
-            while (!closed && writing == 0 && waiting.isEmpty()) {
+            while (!closed && activeCount == 0 && waiting.isEmpty()) {
                 try {
                     wait();
                 } catch (InterruptedException e) {
@@ -183,38 +183,38 @@ public final class SharedGenerator implements AutoCloseable {
             if (closed) {
                 return null;
             }
-            for (Iterator<Wanted> all = waiting.iterator(); all.hasNext(); ) {
-                Wanted wanted = all.next();
-                if (wanted.cancelled.getAsBoolean()) {
-                    all.remove();
-                    gone.add(wanted);
+            for (Iterator<Wanted> iterator = waiting.iterator(); iterator.hasNext(); ) {
+                Wanted job = iterator.next();
+                if (job.cancelled.getAsBoolean()) {
+                    iterator.remove();
+                    cancelledJobs.add(job);
                 }
             }
-            while (!waiting.isEmpty() && (writing == 0 || used + waiting.peek().bytes <= limits.memory)) {
-                Wanted wanted = waiting.remove();
-                writing++;
-                used += wanted.bytes;
-                next.add(wanted);
+            while (!waiting.isEmpty() && (activeCount == 0 || reservedBytes + waiting.peek().bytes <= limits.memory)) {
+                Wanted job = waiting.remove();
+                activeCount++;
+                reservedBytes += job.bytes;
+                next.add(job);
             }
         }
-        gone.forEach(wanted -> fail(wanted, new ComputeCancelled("its first token")));
+        cancelledJobs.forEach(job -> fail(job, new ComputeCancelled("its first token")));
         return next;
     }
 
     /** Cancels all sequences and notifies their listeners. */
     @Override
     public void close() {
-        List<Wanted> left;
+        List<Wanted> remaining;
         synchronized (this) {
             if (closed && waiting.isEmpty()) {
                 return;
             }
             closed = true;
-            left = new ArrayList<>(waiting);
+            remaining = new ArrayList<>(waiting);
             waiting.clear();
             notifyAll();
         }
-        left.forEach(wanted -> fail(wanted, new ComputeCancelled("its first token")));
+        remaining.forEach(job -> fail(job, new ComputeCancelled("its first token")));
         boolean interrupted = false;
         while (thread.isAlive()) {
             try {

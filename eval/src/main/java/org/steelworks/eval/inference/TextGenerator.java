@@ -43,12 +43,12 @@ public record TextGenerator(LanguageModel model) {
     }
 
     /** The tokens that end an answer: the tokenizer's eos and pad, and the end tokens of the model's configuration. */
-    public Set<Integer> usualStops() throws IOException {
+    public Set<Integer> defaultStops() throws IOException {
         Set<Integer> stops = new LinkedHashSet<>();
         if (model.hasTokenizer()) {
-            Tokenizer words = model.tokenizer();
-            words.special().eos().ifPresent(stops::add);
-            words.special().pad().ifPresent(stops::add);
+            Tokenizer tokenizer = model.tokenizer();
+            tokenizer.special().eos().ifPresent(stops::add);
+            tokenizer.special().pad().ifPresent(stops::add);
         }
         if (model.spec().eosId() >= 0) {
             stops.add(model.spec().eosId());
@@ -57,7 +57,7 @@ public record TextGenerator(LanguageModel model) {
         if (model.isFineTuned() && model.hasTokenizer()) {
             // the exported model lists this token as an end token, so it also applies to prompts formatted by the
             // client
-            model.chat().end().ifPresent(stops::add);
+            model.chat().endToken().ifPresent(stops::add);
         }
         return stops;
     }
@@ -65,21 +65,21 @@ public record TextGenerator(LanguageModel model) {
     /**
      * Continues a text.
      *
-     * @param pieces receives the text incrementally, on another thread
+     * @param onText receives the text incrementally, on another thread
      */
-    public Written complete(String prompt, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
+    public Written complete(String prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         int[] ids = model.tokenizer().encodePrompt(prompt);
         if (ids.length == 0) {
             throw new IllegalArgumentException("the prompt is empty: give a text to continue");
         }
-        return writeWith(TokenText.continuing(model.tokenizer()), ids, settings, pieces, cancelled);
+        return generateWith(TokenText.continuing(model.tokenizer()), ids, settings, onText, cancelled);
     }
 
-    /** The tokens that end an answer in a chat: the {@link #usualStops}, and the end of a message. */
+    /** The tokens that end an answer in a chat: the {@link #defaultStops}, and the end of a message. */
     public Set<Integer> chatStops() throws IOException {
-        Set<Integer> stops = new LinkedHashSet<>(usualStops());
-        model.chat().end().ifPresent(stops::add);
+        Set<Integer> stops = new LinkedHashSet<>(defaultStops());
+        model.chat().endToken().ifPresent(stops::add);
         return stops;
     }
 
@@ -94,30 +94,30 @@ public record TextGenerator(LanguageModel model) {
      * @throws IOException if the chat format is unknown
      */
     public Written answer(
-            List<ChatMessage> conversation, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
+            List<ChatMessage> conversation, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         int[] prompt = prompt(conversation);
-        Tokenizer words = model.tokenizer();
-        if (!TokenText.spacePrecedesAnswer(words, prompt)) {
-            return write(prompt, settings, pieces, cancelled);
+        Tokenizer tokenizer = model.tokenizer();
+        if (!TokenText.spacePrecedesAnswer(tokenizer, prompt)) {
+            return write(prompt, settings, onText, cancelled);
         }
-        return writeWith(TokenText.answering(words, prompt), prompt, settings, pieces, cancelled);
+        return generateWith(TokenText.answering(tokenizer, prompt), prompt, settings, onText, cancelled);
     }
 
-    private Written writeWith(
-            TokenText decoder, int[] prompt, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
+    private Written generateWith(
+            TokenText decoder, int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         StringBuilder text = new StringBuilder();
-        TextStream stream = new TextStream(model.tokenizer(), decoder, pieces.andThen(text::append));
-        Written written = generate(prompt, settings, stream, cancelled);
-        return new Written(written.promptIds(), written.ids(), text.toString(), written.end());
+        TextStream stream = new TextStream(model.tokenizer(), decoder, onText.andThen(text::append));
+        Written result = generate(prompt, settings, stream, cancelled);
+        return new Written(result.promptIds(), result.ids(), text.toString(), result.end());
     }
 
     /** Continues token ids. */
-    public Written write(int[] prompt, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
+    public Written write(int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         Generator.TokenListener listener =
-                model.hasTokenizer() ? new TextStream(model.tokenizer(), pieces) : Generator.TokenListener.ALL;
+                model.hasTokenizer() ? new TextStream(model.tokenizer(), onText) : Generator.TokenListener.ALL;
         return generate(prompt, settings, listener, cancelled);
     }
 
@@ -131,10 +131,10 @@ public record TextGenerator(LanguageModel model) {
         Completion completion = model.generate(prompt, request, listener, cancelled);
         int[] ids = completion.ids();
         if (listener instanceof TextStream stream) {
-            stream.end();
+            stream.flush();
         }
         String text = model.hasTokenizer() ? text(ids) : "";
-        return new Written(boxed(prompt), boxed(ids), text, completion.end());
+        return new Written(boxed(prompt), boxed(ids), text, completion.finishReason());
     }
 
     /** The text of generated tokens. Special tokens are left out, except for the tags of a reasoning block. */
@@ -143,11 +143,11 @@ public record TextGenerator(LanguageModel model) {
     }
 
     private void checkIds(int[] prompt) {
-        int vocabulary = model.spec().vocabSize();
+        int vocabSize = model.spec().vocabSize();
         for (int i = 0; i < prompt.length; i++) {
-            if (prompt[i] < 0 || prompt[i] >= vocabulary) {
+            if (prompt[i] < 0 || prompt[i] >= vocabSize) {
                 throw new IllegalArgumentException("token " + i + " of the prompt is id " + prompt[i] + ", the model "
-                        + model.name() + " has vocab_size " + vocabulary
+                        + model.name() + " has vocab_size " + vocabSize
                         + ": encode the prompt with the model's own tokenizer");
             }
         }

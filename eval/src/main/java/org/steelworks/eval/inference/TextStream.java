@@ -14,16 +14,16 @@ final class TextStream implements Generator.TokenListener {
 
     private final Tokenizer tokenizer;
     private final TokenText text;
-    private final Consumer<String> pieces;
+    private final Consumer<String> onText;
 
-    TextStream(Tokenizer tokenizer, Consumer<String> pieces) {
-        this(tokenizer, new TokenText(tokenizer, true), pieces);
+    TextStream(Tokenizer tokenizer, Consumer<String> onText) {
+        this(tokenizer, new TokenText(tokenizer, true), onText);
     }
 
-    TextStream(Tokenizer tokenizer, TokenText text, Consumer<String> pieces) {
+    TextStream(Tokenizer tokenizer, TokenText text, Consumer<String> onText) {
         this.tokenizer = tokenizer;
         this.text = text;
-        this.pieces = pieces;
+        this.onText = onText;
     }
 
     @Override
@@ -37,31 +37,31 @@ final class TextStream implements Generator.TokenListener {
         if (TAGS.stream().noneMatch(tokenizer.special().byText()::containsKey)) {
             return tokenizer.decode(ids, true);
         }
-        StringBuilder all = new StringBuilder();
-        TextStream stream = new TextStream(tokenizer, all::append);
+        StringBuilder decoded = new StringBuilder();
+        TextStream stream = new TextStream(tokenizer, decoded::append);
         IntStream.of(ids).forEach(stream::add);
-        stream.end();
-        return all.toString();
+        stream.flush();
+        return decoded.toString();
     }
 
     private void add(int id) {
         for (String tag : TAGS) {
             if (tokenizer.special().byText().getOrDefault(tag, -1) == id) {
-                give(text.end() + tag);
+                emit(text.flush() + tag);
                 return;
             }
         }
-        give(text.add(id));
+        emit(text.add(id));
     }
 
     /** Emits any buffered text. */
-    void end() {
-        give(text.end());
+    void flush() {
+        emit(text.flush());
     }
 
-    private void give(String piece) {
+    private void emit(String piece) {
         if (!piece.isEmpty()) {
-            pieces.accept(piece);
+            onText.accept(piece);
         }
     }
 }

@@ -23,9 +23,9 @@ public final class TokenText {
     private final List<Integer> tokens = new ArrayList<>();
 
     private boolean dropsSpace;
-    private int given;
+    private int emittedTokens;
     /** The tokens of the last emitted piece, decoded without their context. */
-    private String givenText = "";
+    private String emittedText = "";
 
     /** @param skipSpecial leaves special tokens out */
     public TokenText(Tokenizer tokenizer, boolean skipSpecial) {
@@ -42,7 +42,7 @@ public final class TokenText {
         for (int id : tokenizer.encode("a")) {
             text.add(id);
         }
-        text.end();
+        text.flush();
         return text;
     }
 
@@ -66,24 +66,24 @@ public final class TokenText {
     public String add(int id) {
         tokens.add(id);
         String text = text();
-        return text.length() > givenText.length() && text.charAt(text.length() - 1) != INCOMPLETE ? release(text) : "";
+        return text.length() > emittedText.length() && text.charAt(text.length() - 1) != INCOMPLETE ? emit(text) : "";
     }
 
     /** Returns any buffered text. */
-    public String end() {
+    public String flush() {
         String text = text();
-        return text.length() > givenText.length() ? release(text) : "";
+        return text.length() > emittedText.length() ? emit(text) : "";
     }
 
     private String text() {
         return tokenizer.decode(tokens.stream().mapToInt(Integer::intValue).toArray(), skipSpecial);
     }
 
-    private String release(String text) {
-        String piece = text.substring(givenText.length());
-        tokens.subList(0, given).clear();
-        given = tokens.size();
-        givenText = text();
+    private String emit(String text) {
+        String piece = text.substring(emittedText.length());
+        tokens.subList(0, emittedTokens).clear();
+        emittedTokens = tokens.size();
+        emittedText = text();
         boolean drops = dropsSpace && piece.startsWith(" ");
         dropsSpace = false;
         return drops ? piece.substring(1) : piece;

@@ -30,25 +30,25 @@ import org.steelworks.gpu.tensor.FlatVectors;
 /** The libtorch backend, used for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA. */
 record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder network, DeviceVectors views)
         implements Backend {
-    static TorchBackend open(ParameterTable table, WeightSource source, ModelDevice on) throws IOException {
-        KernelLibrary library = KernelLibrary.open(on.placement());
+    static TorchBackend open(ParameterTable table, WeightSource source, ModelDevice device) throws IOException {
+        KernelLibrary library = KernelLibrary.open(device.placement());
         try {
-            SteelDecoder network = new SteelDecoder(library, table, on.precision());
-            DType matrices = on.precision() == TrainSpec.Precision.FP32 ? DType.F32 : DType.BF16;
+            SteelDecoder network = new SteelDecoder(library, table, device.precision());
+            DType matrixType = device.precision() == TrainSpec.Precision.FP32 ? DType.F32 : DType.BF16;
             DigestStream digest = new DigestStream();
             DeviceVectors.Reader reader = (vector, out) -> {
-                read(table, source, vector, FlatVectors.type(vector, matrices), out);
+                read(table, source, vector, FlatVectors.type(vector, matrixType), out);
                 digest.put(out);
             };
             DeviceVectors views;
-            if (on.placement().shared()) {
-                FlatVectors weights = FlatVectors.zeros(table, matrices);
+            if (device.placement().shared()) {
+                FlatVectors weights = FlatVectors.zeros(table, matrixType);
                 for (FlatVector vector : table.vectors()) {
                     reader.read(vector, weights.bytes(vector.ordinal()));
                 }
                 views = network.bind(weights);
             } else {
-                views = DeviceVectors.upload(library, table, matrices, reader);
+                views = DeviceVectors.upload(library, table, matrixType, reader);
             }
             return new TorchBackend(digest.digest(), library, network, views);
         } catch (IOException | RuntimeException e) {
@@ -76,8 +76,8 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
     }
 
     @Override
-    public Decoder<?> decoder(long remembered) {
-        return new TorchDecoder(network, views, remembered);
+    public Decoder<?> decoder(long prefixCacheBytes) {
+        return new TorchDecoder(network, views, prefixCacheBytes);
     }
 
     @Override
@@ -89,20 +89,20 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
     @Override
     public List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled) {
         Decoder<?> decoder = decoder(0);
-        List<Likelihood> all = new ArrayList<>();
-        for (Continuation text : continuations) {
-            int[] ids = text.ids();
-            Decoder.Prefilled read = decoder.read(text.input(), 1, cancelled);
+        List<Likelihood> results = new ArrayList<>();
+        for (Continuation continuation : continuations) {
+            int[] ids = continuation.ids();
+            Decoder.Prefilled prefilled = decoder.read(continuation.input(), 1, cancelled);
             double sum = 0;
             boolean greedy = true;
-            for (int i = text.first(); i < ids.length - 1; i++) {
-                TopLogProbs score = read.scores().get(i - 1);
+            for (int i = continuation.first(); i < ids.length - 1; i++) {
+                TopLogProbs score = prefilled.scores().get(i - 1);
                 sum += score.logProb();
                 greedy &= score.ids()[0] == ids[i];
             }
-            all.add(new Likelihood(sum, greedy, 0).then(read.logits(), ids[ids.length - 1]));
+            results.add(new Likelihood(sum, greedy, 0).append(prefilled.logits(), ids[ids.length - 1]));
         }
-        return all;
+        return results;
     }
 
     @Override

@@ -33,19 +33,19 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     /**
      * Reads a model's prompt format, or returns empty if the model was not fine-tuned with Steelworks.
      *
-     * @param given the tokenizer folder specified by the user, or null. It locates the run of a checkpoint that is
+     * @param tokenizerOverride the tokenizer folder specified by the user, or null. It locates the run of a checkpoint that is
      *     stored elsewhere. It overrides the chat template of a Hugging Face folder, but not that of a run.
      */
-    public static Optional<TrainedPrompt> of(ModelFolder model, Path given) throws IOException {
+    public static Optional<TrainedPrompt> of(ModelFolder model, Path tokenizerOverride) throws IOException {
         if (model.huggingFace().isPresent()) {
-            Path tokenizer = given == null ? model.huggingFace().get() : given;
+            Path tokenizer = tokenizerOverride == null ? model.huggingFace().get() : tokenizerOverride;
             if (ModelUsage.endToken(tokenizer).isEmpty()) {
                 return Optional.empty();
             }
             ObjectNode generation = ModelUsage.generationOf(model.huggingFace().get());
             return ChatTemplateText.in(tokenizer).map(template -> new TrainedPrompt(template, generation));
         }
-        Optional<Path> tokenizer = model.tokenizer().or(() -> Optional.ofNullable(given));
+        Optional<Path> tokenizer = model.tokenizer().or(() -> Optional.ofNullable(tokenizerOverride));
         return tokenizer.isEmpty() ? Optional.empty() : ofRun(tokenizer.get().toAbsolutePath(), true);
     }
 
@@ -60,10 +60,10 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     }
 
     /** @param tokenizer a tokenizer folder that may be inside a run's folder */
-    private static Optional<TrainedPrompt> ofRun(Path tokenizer, boolean readStart) throws IOException {
+    private static Optional<TrainedPrompt> ofRun(Path tokenizer, boolean readStartingModel) throws IOException {
         Path file = tokenizer.resolveSibling(EXAMPLES).resolve(FILE);
         if (!Files.isRegularFile(file)) {
-            return ofEarlierRun(tokenizer, readStart);
+            return ofEarlierRun(tokenizer, readStartingModel);
         }
         try {
             return Optional.of(JSON.readValue(Files.readAllBytes(file), TrainedPrompt.class));
@@ -79,7 +79,7 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
      * Handles runs from earlier versions, which have no {@code prompt.json}. Their recipe names the template, and
      * {@code rows.json} names the starting model.
      */
-    private static Optional<TrainedPrompt> ofEarlierRun(Path tokenizer, boolean readStart) throws IOException {
+    private static Optional<TrainedPrompt> ofEarlierRun(Path tokenizer, boolean readStartingModel) throws IOException {
         Path recipe = tokenizer.resolveSibling(RECIPE);
         Path rows = tokenizer.resolveSibling(EXAMPLES).resolve("rows.json");
         if (!Files.isRegularFile(recipe) || !Files.isRegularFile(rows)) {
@@ -92,8 +92,8 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
         if (name == null) {
             return Optional.empty();
         }
-        Path start = Path.of(JSON.readTree(rows.toFile()).path("start").asText());
-        ObjectNode generation = readStart && Files.isDirectory(start) ? ModelUsage.generationOf(start) : null;
+        Path startingModel = Path.of(JSON.readTree(rows.toFile()).path("start").asText());
+        ObjectNode generation = readStartingModel && Files.isDirectory(startingModel) ? ModelUsage.generationOf(startingModel) : null;
         return TemplateRule.trained(name, null, ChatTemplateText.in(tokenizer))
                 .map(template -> new TrainedPrompt(template, generation));
     }
@@ -105,18 +105,18 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     }
 
     /** The token that ends an answer; empty if the tokenizer lacks it. */
-    public OptionalInt end(Tokenizer words) throws IOException {
-        return ChatPrompt.of(words, Optional.of(template)).end();
+    public OptionalInt endToken(Tokenizer loadedTokenizer) throws IOException {
+        return ChatPrompt.of(loadedTokenizer, Optional.of(template)).endToken();
     }
 
     /** Returns the chat and generation settings for an export, using the tokenizer in the given folder. */
     public ModelUsage usage(Path tokenizer) throws IOException {
-        try (Tokenizer words = Tokenizer.open(tokenizer)) {
-            int end = end(words)
-                    .orElseThrow(() -> new IOException(words + " lacks the token that ends an answer in "
+        try (Tokenizer loadedTokenizer = Tokenizer.open(tokenizer)) {
+            int endToken = endToken(loadedTokenizer)
+                    .orElseThrow(() -> new IOException(loadedTokenizer + " lacks the token that ends an answer in "
                             + template.where() + ": give the tokenizer that the model was trained with"));
-            String token = words.decode(new int[] {end}, false);
-            return new ModelUsage(new ModelUsage.Chat(template.text(), token, end), generation);
+            String token = loadedTokenizer.decode(new int[] {endToken}, false);
+            return new ModelUsage(new ModelUsage.Chat(template.text(), token, endToken), generation);
         }
     }
 }

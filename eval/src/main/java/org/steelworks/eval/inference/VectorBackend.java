@@ -27,8 +27,8 @@ record VectorBackend(PackedBase base, VectorModel model, Digest128 digest, Map<S
         implements Backend {
     private static final int CHUNK = 128;
 
-    static VectorBackend open(ParameterTable table, WeightSource source, ModelDevice on) throws IOException {
-        PackedBase base = PackedBase.of(table, source, on.int8());
+    static VectorBackend open(ParameterTable table, WeightSource source, ModelDevice device) throws IOException {
+        PackedBase base = PackedBase.of(table, source, device.int8());
         PackedAdapter adapter = PackedAdapter.NONE;
         Digest128 digest = base.digest();
         if (source instanceof AdaptedModel adapted) {
@@ -38,14 +38,14 @@ record VectorBackend(PackedBase base, VectorModel model, Digest128 digest, Map<S
         }
         return new VectorBackend(
                 base,
-                new VectorModel(base.weights(), adapter, on.threads()),
+                new VectorModel(base.weights(), adapter, device.threads()),
                 digest,
-                Map.of("device", "cpu", "decoder", on.identity(table.spec())));
+                Map.of("device", "cpu", "decoder", device.identity(table.spec())));
     }
 
     @Override
-    public Decoder<?> decoder(long remembered) {
-        return new VectorDecoder(model, remembered);
+    public Decoder<?> decoder(long prefixCacheBytes) {
+        return new VectorDecoder(model, prefixCacheBytes);
     }
 
     @Override

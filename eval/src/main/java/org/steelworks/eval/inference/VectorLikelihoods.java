@@ -19,24 +19,24 @@ final class VectorLikelihoods {
 
     private final VectorModel model;
     private final BooleanSupplier cancelled;
-    private final List<Text> texts;
+    private final List<Text> sequences;
 
     private static final class Text {
-        final Continuation wanted;
+        final Continuation continuation;
         final int[] input;
         final PagedCache cache;
 
         /** The length of the prefix shared with the first sequence, whose logits are reused. */
-        final int shared;
+        final int sharedLength;
 
         Likelihood score = Likelihood.CERTAIN;
 
-        Text(Continuation wanted, int[] firstInput, ModelSpec spec) {
-            this.wanted = wanted;
-            this.input = wanted.input();
+        Text(Continuation continuation, int[] firstInput, ModelSpec spec) {
+            this.continuation = continuation;
+            this.input = continuation.input();
             this.cache = new PagedCache(spec);
-            int differs = Arrays.mismatch(input, firstInput);
-            this.shared = differs < 0 ? input.length : differs;
+            int mismatch = Arrays.mismatch(input, firstInput);
+            this.sharedLength = mismatch < 0 ? input.length : mismatch;
         }
     }
 
@@ -44,53 +44,53 @@ final class VectorLikelihoods {
         this.model = model;
         this.cancelled = cancelled;
         int[] first = continuations.get(0).input();
-        this.texts = continuations.stream()
-                .map(wanted -> new Text(wanted, first, model.spec()))
+        this.sequences = continuations.stream()
+                .map(continuation -> new Text(continuation, first, model.spec()))
                 .toList();
     }
 
     List<Likelihood> compute() {
-        Text first = texts.get(0);
+        Text first = sequences.get(0);
         read(List.of(first));
-        List<Text> others = texts.stream()
+        List<Text> others = sequences.stream()
                 .skip(1)
-                .filter(text -> text.shared < text.input.length)
+                .filter(sequence -> sequence.sharedLength < sequence.input.length)
                 .toList();
-        others.forEach(text -> text.cache.take(first.cache, text.shared));
+        others.forEach(sequence -> sequence.cache.copyPrefix(first.cache, sequence.sharedLength));
         read(others);
-        return texts.stream().map(text -> text.score).toList();
+        return sequences.stream().map(sequence -> sequence.score).toList();
     }
 
-    private void read(List<Text> all) {
-        List<Text> open = new ArrayList<>(all);
-        while (!open.isEmpty()) {
+    private void read(List<Text> batch) {
+        List<Text> remaining = new ArrayList<>(batch);
+        while (!remaining.isEmpty()) {
             List<VectorModel.Part> parts =
-                    open.stream().map(VectorLikelihoods::next).toList();
+                    remaining.stream().map(VectorLikelihoods::nextChunk).toList();
             model.read(parts, cancelled);
             List<List<Text>> scored = new ArrayList<>();
             List<Integer> positions = new ArrayList<>();
             for (int i = 0; i < parts.size(); i++) {
-                int end = open.get(i).cache.length();
+                int end = remaining.get(i).cache.length();
                 for (int position = end - parts.get(i).ids().length; position < end; position++) {
-                    scored.add(scoredAt(open.get(i), position));
+                    scored.add(scoredAt(remaining.get(i), position));
                     positions.add(position);
                 }
             }
             score(scored, positions);
-            open.removeIf(text -> text.cache.length() == text.input.length);
+            remaining.removeIf(sequence -> sequence.cache.length() == sequence.input.length);
         }
     }
 
-    private static VectorModel.Part next(Text text) {
-        int from = text.cache.length();
+    private static VectorModel.Part nextChunk(Text sequence) {
+        int from = sequence.cache.length();
         return new VectorModel.Part(
-                text.cache, Arrays.copyOfRange(text.input, from, Math.min(from + CHUNK, text.input.length)));
+                sequence.cache, Arrays.copyOfRange(sequence.input, from, Math.min(from + CHUNK, sequence.input.length)));
     }
 
-    /** Returns the sequences that need the logits at the given position of {@code read}. */
-    private List<Text> scoredAt(Text read, int position) {
-        return (position < read.shared ? texts.stream().filter(text -> position < text.shared) : Stream.of(read))
-                .filter(text -> position + 1 >= text.wanted.first())
+    /** Returns the sequences that need the logits at the given position of {@code prefilled}. */
+    private List<Text> scoredAt(Text prefilled, int position) {
+        return (position < prefilled.sharedLength ? sequences.stream().filter(sequence -> position < sequence.sharedLength) : Stream.of(prefilled))
+                .filter(sequence -> position + 1 >= sequence.continuation.first())
                 .toList();
     }
 
@@ -103,8 +103,8 @@ final class VectorLikelihoods {
             if (to == scored.size() || scored.get(to).isEmpty()) {
                 model.logits(from, to, (logits, row) -> {
                     double normalizer = VectorModel.logSumExp(logits);
-                    for (Text text : scored.get(row)) {
-                        text.score = text.score.then(logits, text.wanted.ids()[positions.get(row) + 1], normalizer);
+                    for (Text sequence : scored.get(row)) {
+                        sequence.score = sequence.score.append(logits, sequence.continuation.ids()[positions.get(row) + 1], normalizer);
                     }
                 });
                 from = to + 1;

@@ -25,7 +25,7 @@ public final class SampleJournal implements Closeable {
     /** The subfolder of the results folder that holds the journals. */
     public static final String FOLDER = ".journal";
 
-    private static final ObjectNode NOT_KEPT = JsonNodeFactory.instance.objectNode();
+    private static final ObjectNode PLACEHOLDER = JsonNodeFactory.instance.objectNode();
 
     private record Key(String task, long sample) {}
 
@@ -49,16 +49,16 @@ public final class SampleJournal implements Closeable {
     }
 
     /** Opens a journal for appending. To save memory, it loads only the keys of the existing samples. */
-    public static SampleJournal openToAdd(Path results, String identity) throws IOException {
+    public static SampleJournal openForAppend(Path results, String identity) throws IOException {
         return open(results, identity, false);
     }
 
-    private static SampleJournal open(Path results, String identity, boolean whole) throws IOException {
+    private static SampleJournal open(Path results, String identity, boolean loadContent) throws IOException {
         String name = identity + ".jsonl";
         JsonLinesFile lines = JsonLinesFile.open(new DirectoryStore(results), FOLDER, name);
         Path file = results.resolve(FOLDER).resolve(name);
         try {
-            return new SampleJournal(file, lines, read(file, whole));
+            return new SampleJournal(file, lines, read(file, loadContent));
         } catch (IOException | RuntimeException e) {
             try (lines) {
                 throw e;
@@ -66,7 +66,7 @@ public final class SampleJournal implements Closeable {
         }
     }
 
-    private static Map<Key, ObjectNode> read(Path file, boolean whole) throws IOException {
+    private static Map<Key, ObjectNode> read(Path file, boolean loadContent) throws IOException {
         Map<Key, ObjectNode> done = new HashMap<>();
         try (BufferedReader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
@@ -76,7 +76,7 @@ public final class SampleJournal implements Closeable {
                             new Key(
                                     entry.path("task").asText(),
                                     sample.path("doc_id").asLong()),
-                            whole ? sample : NOT_KEPT);
+                            loadContent ? sample : PLACEHOLDER);
                 }
             }
         }
@@ -85,14 +85,14 @@ public final class SampleJournal implements Closeable {
 
     /** Returns the recorded sample if it exists and has the same prompt hash. */
     public Optional<ObjectNode> find(String task, long sample, String promptHash) {
-        ObjectNode found = done.get(new Key(task, sample));
-        return found != null && found.path("prompt_hash").asText().equals(promptHash)
-                ? Optional.of(found)
+        ObjectNode recorded = done.get(new Key(task, sample));
+        return recorded != null && recorded.path("prompt_hash").asText().equals(promptHash)
+                ? Optional.of(recorded)
                 : Optional.empty();
     }
 
     /** Whether the journal contained the sample when it was opened, regardless of the prompt. */
-    public boolean had(String task, long sample) {
+    public boolean containedAtOpen(String task, long sample) {
         return done.containsKey(new Key(task, sample));
     }
 
@@ -104,7 +104,7 @@ public final class SampleJournal implements Closeable {
     }
 
     /** The number of samples in the journal when it was opened. */
-    public long found() {
+    public long initialSize() {
         return done.size();
     }
 

@@ -19,7 +19,7 @@ import org.steelworks.eval.source.InvalidTaskData;
  */
 public record ResultFiles(Path results) {
     private static final String RESULTS = "results_";
-    private static final String ENDING = ".json";
+    private static final String EXTENSION = ".json";
 
     /**
      * Finds the newest evaluation in a folder.
@@ -36,9 +36,9 @@ public record ResultFiles(Path results) {
             throw new NoSuchFileException(
                     path + ": there is no such folder; specify the one that steel eval --out wrote to");
         }
-        List<Path> found = in(path);
+        List<Path> found = listResults(path);
         if (found.isEmpty()) {
-            found = inTheOneModel(path);
+            found = listResultsOfOnlyModel(path);
         }
         // file names sort by timestamp
         return found.stream()
@@ -48,27 +48,27 @@ public record ResultFiles(Path results) {
                         path + ": holds no results_TIME.json; give the folder that steel eval --out wrote to"));
     }
 
-    private static List<Path> inTheOneModel(Path folder) throws IOException {
+    private static List<Path> listResultsOfOnlyModel(Path folder) throws IOException {
         List<Path> models = new ArrayList<>();
-        for (Path one : Disk.list(folder, Files::isDirectory)) {
-            if (!in(one).isEmpty()) {
-                models.add(one);
+        for (Path subfolder : Disk.list(folder, Files::isDirectory)) {
+            if (!listResults(subfolder).isEmpty()) {
+                models.add(subfolder);
             }
         }
         if (models.size() > 1) {
             throw new InvalidTaskData(folder + ": holds the results of " + models.size()
                     + " models; give the folder of one, such as " + models.get(0));
         }
-        return models.isEmpty() ? List.of() : in(models.get(0));
+        return models.isEmpty() ? List.of() : listResults(models.get(0));
     }
 
-    private static List<Path> in(Path folder) throws IOException {
+    private static List<Path> listResults(Path folder) throws IOException {
         return Disk.list(folder, ResultFiles::isResults);
     }
 
     private static boolean isResults(Path file) {
         String name = String.valueOf(file.getFileName());
-        return name.startsWith(RESULTS) && name.endsWith(ENDING);
+        return name.startsWith(RESULTS) && name.endsWith(EXTENSION);
     }
 
     /** The name of the results file, which contains the evaluation's timestamp. */
@@ -87,7 +87,7 @@ public record ResultFiles(Path results) {
 
     /** The file with a line for each question of a task; it may be missing. */
     public Path samples(String task) {
-        String time = name().substring(RESULTS.length(), name().length() - ENDING.length());
+        String time = name().substring(RESULTS.length(), name().length() - EXTENSION.length());
         return results.resolveSibling("samples_" + task + "_" + time + ".jsonl");
     }
 }

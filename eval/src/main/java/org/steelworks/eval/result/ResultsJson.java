@@ -50,8 +50,8 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
             ArrayNode names = members.putArray(group.name());
             group.members().forEach(names::add);
         }
-        perTask(root, tasks, groups, settings);
-        about(root);
+        putTaskDetails(root, tasks, groups, settings);
+        putMetadata(root);
         return root;
     }
 
@@ -65,17 +65,17 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
         });
     }
 
-    private static void perTask(
+    private static void putTaskDetails(
             ObjectNode root, List<TaskScore> tasks, List<TaskScore.Group> groups, Map<String, ObjectNode> settings) {
         ObjectNode configs = root.putObject("configs");
         ObjectNode versions = root.putObject("versions");
         ObjectNode shots = root.putObject("n-shot");
-        ObjectNode better = root.putObject("higher_is_better");
+        ObjectNode higherIsBetter = root.putObject("higher_is_better");
         ObjectNode counts = root.putObject("n-samples");
         ObjectNode coverage = root.putObject("coverage");
         for (TaskScore.Group group : groups) {
             versions.put(group.name(), group.version());
-            ObjectNode directions = better.putObject(group.name());
+            ObjectNode directions = higherIsBetter.putObject(group.name());
             // lm-eval writes neither n-shot nor metric directions for a group of groups
             tasks.stream()
                     .filter(task -> group.members().contains(task.name()))
@@ -96,7 +96,7 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
             configs.set(task.name(), settings.get(task.name()));
             versions.put(task.name(), version(settings.get(task.name())));
             shots.put(task.name(), task.fewShot());
-            ObjectNode directions = better.putObject(task.name());
+            ObjectNode directions = higherIsBetter.putObject(task.name());
             task.higherIsBetter().forEach(directions::put);
             counts.putObject(task.name()).put("original", task.available()).put("effective", task.samples());
         }
@@ -106,13 +106,13 @@ public record ResultsJson(String model, Map<String, String> arguments, long bega
         return settings.path("metadata").path("version").asDouble(VERSION);
     }
 
-    private void about(ObjectNode root) {
-        String all = arguments.entrySet().stream()
+    private void putMetadata(ObjectNode root) {
+        String modelArgs = arguments.entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
                 .map(entry -> entry.getKey() + "=" + entry.getValue())
                 .collect(Collectors.joining(","));
         ObjectNode config = root.putObject("config");
-        config.put("model", "steel").put("model_args", all).put("batch_size", 1);
+        config.put("model", "steel").put("model_args", modelArgs).put("batch_size", 1);
         config.put("device", arguments.get("device"));
         if (arguments.getOrDefault("limit", "").isEmpty()) {
             config.putNull("limit");

@@ -60,8 +60,8 @@ public final class ResultsWriter {
     }
 
     /** Writes a submission file with answers for external scoring. */
-    public Path handIn(String exam, ObjectNode answers) throws IOException {
-        return write("submission_" + exam + "_" + stamp + ".json", answers.toPrettyString() + "\n");
+    public Path submission(String benchmark, ObjectNode answers) throws IOException {
+        return write("submission_" + benchmark + "_" + stamp + ".json", answers.toPrettyString() + "\n");
     }
 
     /** Writes the scores. */

@@ -54,13 +54,13 @@ final class BitsPerByteRun implements LikelihoodRun {
             throw new IOException("bpb needs a token to put before each document, but " + tokenizer
                     + " has neither bos_token nor eos_token; name one in tokenizer_config.json");
         }
-        int longest = model.spec().maxPositions();
+        int maxPositions = model.spec().maxPositions();
         for (int document = 0; document < documents; document++) {
             String text = data.texts().get(document);
             int[] ids = IntStream.concat(IntStream.of(prefix), IntStream.of(tokenizer.encodePrompt(text)))
                     .toArray();
-            for (int from = 1; from < ids.length; from += longest) {
-                int to = Math.min(from + longest, ids.length);
+            for (int from = 1; from < ids.length; from += maxPositions) {
+                int to = Math.min(from + maxPositions, ids.length);
                 long bytes = to == ids.length ? text.getBytes(StandardCharsets.UTF_8).length : 0;
                 windows.add(new Window(document, ids, from, to, bytes));
             }
@@ -116,8 +116,8 @@ final class BitsPerByteRun implements LikelihoodRun {
                 nats / bytes / StrictMath.log(2),
                 "byte_perplexity",
                 StrictMath.exp(nats / bytes));
-        Map<String, Boolean> better = Map.of(ScoreReport.BITS_PER_BYTE, false, "byte_perplexity", false);
-        return new TaskScore(name(), name(), metrics, better, documents, available, 0);
+        Map<String, Boolean> higherIsBetter = Map.of(ScoreReport.BITS_PER_BYTE, false, "byte_perplexity", false);
+        return new TaskScore(name(), name(), metrics, higherIsBetter, documents, available, 0);
     }
 
     @Override

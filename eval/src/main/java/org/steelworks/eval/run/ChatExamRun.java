@@ -24,14 +24,14 @@ final class ChatExamRun implements TaskRun {
     private record Sample(ChoiceItem item, WrittenAnswer.Question question) {}
 
     private final ExamPart part;
-    private final boolean reasoned;
+    private final boolean chainOfThought;
     private final WrittenAnswer answers;
     private final long available;
     private final List<Sample> samples;
 
-    private ChatExamRun(ExamPart part, boolean reasoned, WrittenAnswer answers, long available, List<Sample> samples) {
+    private ChatExamRun(ExamPart part, boolean chainOfThought, WrittenAnswer answers, long available, List<Sample> samples) {
         this.part = part;
-        this.reasoned = reasoned;
+        this.chainOfThought = chainOfThought;
         this.answers = answers;
         this.available = available;
         this.samples = samples;
@@ -41,9 +41,9 @@ final class ChatExamRun implements TaskRun {
     static ChatExamRun open(
             ExamFolder folder, String subject, LanguageModel model, EvalSpec spec, PromptMappers mappers)
             throws IOException {
-        ChoiceExam exam = folder.exam();
-        boolean reasoned = spec.asking().reasoned() && exam == ChoiceExam.CEVAL;
-        WrittenAnswer answers = new WrittenAnswer(model, exam.answerTokens());
+        ChoiceExam benchmark = folder.benchmark();
+        boolean chainOfThought = spec.promptOptions().reasoned() && benchmark == ChoiceExam.CEVAL;
+        WrittenAnswer answers = new WrittenAnswer(model, benchmark.maxAnswerTokens());
         List<ChoiceItem> items = folder.subjects().get(subject).questions();
         List<Sample> samples = new ArrayList<>();
         for (ChoiceItem item : items.subList(0, (int) Math.min(spec.limit(), items.size()))) {
@@ -51,14 +51,14 @@ final class ChatExamRun implements TaskRun {
                     item,
                     answers.question(
                             item.question(),
-                            core -> mappers.map(exam.question(
-                                    new ChoiceItem(item.source(), core, item.options(), item.answer()), reasoned)))));
+                            questionText -> mappers.map(benchmark.question(
+                                    new ChoiceItem(item.source(), questionText, item.options(), item.answer()), chainOfThought)))));
         }
-        String group = exam.key()
-                + (reasoned ? "_chat_reasoned" : "_chat")
-                + (folder.part().equals(exam.split()) ? "" : "_" + folder.part());
-        ExamPart part = new ExamPart(exam, Style.ORIGINAL, group, folder.part(), subject);
-        return new ChatExamRun(part, reasoned, answers, items.size(), samples);
+        String group = benchmark.key()
+                + (chainOfThought ? "_chat_reasoned" : "_chat")
+                + (folder.split().equals(benchmark.split()) ? "" : "_" + folder.split());
+        ExamPart part = new ExamPart(benchmark, Style.ORIGINAL, group, folder.split(), subject);
+        return new ChatExamRun(part, chainOfThought, answers, items.size(), samples);
     }
 
     @Override
@@ -82,28 +82,28 @@ final class ChatExamRun implements TaskRun {
     }
 
     @Override
-    public void start(long number, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done)
+    public void start(long number, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
             throws IOException {
         Sample sample = samples.get((int) number);
         ChoiceItem item = sample.item();
         ObjectNode line = SampleLine.of(number, SampleLine.doc(item), item.letter(), promptHash(number));
-        answers.write(sample.question(), line, queue, answered -> {
-            judge(answered, item, part.exam(), reasoned);
-            done.accept(answered);
+        answers.enqueue(sample.question(), line, queue, answered -> {
+            grade(answered, item, part.benchmark(), chainOfThought);
+            sink.accept(answered);
         });
     }
 
     /** Grades the answer in {@code line} and adds the verdict to that line. */
-    static void judge(ObjectNode line, ChoiceItem item, ChoiceExam exam, boolean reasoned) {
-        Found found = exam.answer(WrittenAnswer.answer(line), item, reasoned);
-        WrittenAnswer.verdict(
+    static void grade(ObjectNode line, ChoiceItem item, ChoiceExam benchmark, boolean chainOfThought) {
+        Found extracted = benchmark.extractAnswer(WrittenAnswer.answer(line), item, chainOfThought);
+        WrittenAnswer.putVerdict(
                 line,
-                found.answer(),
-                found.rule(),
-                found.found(),
-                found.answer().equals(item.letter()));
-        if (!item.answered()) {
-            WrittenAnswer.withoutVerdict(line);
+                extracted.answer(),
+                extracted.rule(),
+                extracted.found(),
+                extracted.answer().equals(item.letter()));
+        if (!item.hasAnswer()) {
+            WrittenAnswer.removeVerdict(line);
         }
     }
 

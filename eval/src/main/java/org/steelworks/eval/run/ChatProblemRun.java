@@ -35,13 +35,13 @@ record ChatProblemRun(
     }
 
     @Override
-    public void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done)
+    public void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
             throws IOException {
         Problem problem = problems.get((int) sample);
         ObjectNode line = SampleLine.of(sample, problem.doc().deepCopy(), problem.target(), promptHash(sample));
-        answers.write(problem.question(), line, queue, answered -> {
+        answers.enqueue(problem.question(), line, queue, answered -> {
             grader.grade(answered);
-            done.accept(answered);
+            sink.accept(answered);
         });
     }
 

@@ -52,24 +52,24 @@ final class ClozeRun implements LikelihoodRun {
         for (int sample = 0; sample < questions.size(); sample++) {
             for (ClozeQuestion.Request request : requests(sample)) {
                 // A token has at least one byte, so shorter options need no check.
-                if (request.continuation().getBytes(StandardCharsets.UTF_8).length >= longest()) {
+                if (request.continuation().getBytes(StandardCharsets.UTF_8).length >= maxPositions()) {
                     tokens(sample, request);
                 }
             }
         }
     }
 
-    private int longest() {
+    private int maxPositions() {
         return model.spec().maxPositions();
     }
 
     private List<ClozeQuestion.Request> requests(int sample) {
         ClozeQuestion question = questions.get(sample);
-        String before = examples.get(sample).stream().map(ClozeQuestion::solved).collect(Collectors.joining());
+        String fewShotPrefix = examples.get(sample).stream().map(ClozeQuestion::asExample).collect(Collectors.joining());
         return IntStream.range(0, question.options().size())
                 .mapToObj(question::request)
                 .map(request -> new ClozeQuestion.Request(
-                        mappers.map(before + request.context()),
+                        mappers.map(fewShotPrefix + request.context()),
                         " " + mappers.map(request.continuation().substring(1))))
                 .toList();
     }
@@ -77,9 +77,9 @@ final class ClozeRun implements LikelihoodRun {
     private ContextTokens tokens(int sample, ClozeQuestion.Request request) throws IOException {
         ContextTokens tokens = ContextTokens.of(request.context(), List.of(request.continuation()), model.tokenizer());
         int length = tokens.continuations().get(0).length;
-        if (length > longest()) {
+        if (length > maxPositions()) {
             throw new InvalidTaskData(data.file() + ", question " + (sample + 1) + ": an option has " + length
-                    + " tokens, but the model " + model.name() + " accepts " + longest()
+                    + " tokens, but the model " + model.name() + " accepts " + maxPositions()
                     + "; use a model with a longer context");
         }
         return tokens;
@@ -98,26 +98,26 @@ final class ClozeRun implements LikelihoodRun {
     /** The hash covers the options and the answer, so that a corrected file is scored again. */
     @Override
     public String promptHash(long sample) {
-        ArrayNode all = JsonNodeFactory.instance
+        ArrayNode parts = JsonNodeFactory.instance
                 .arrayNode()
                 .add(questions.get((int) sample).gold());
-        requests((int) sample).forEach(request -> all.add(request.context()).add(request.continuation()));
-        return Sha256.of(all.toString());
+        requests((int) sample).forEach(request -> parts.add(request.context()).add(request.continuation()));
+        return Sha256.of(parts.toString());
     }
 
     @Override
     public ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException {
         ClozeQuestion question = questions.get((int) sample);
-        ObjectNode doc = JsonNodeFactory.instance.objectNode().put("question", question.shown());
+        ObjectNode doc = JsonNodeFactory.instance.objectNode().put("question", question.displayText());
         question.options().forEach(doc.putArray("choices")::add);
         doc.put("gold", question.gold());
         ObjectNode line = SampleLine.of(sample, doc, Integer.toString(question.gold()), promptHash(sample));
         ObjectNode arguments = line.putObject("arguments");
-        List<Continuation> texts = new ArrayList<>();
-        int mostCut = 0;
+        List<Continuation> continuations = new ArrayList<>();
+        int maxTruncated = 0;
         for (ClozeQuestion.Request request : requests((int) sample)) {
             arguments
-                    .putObject("gen_args_" + texts.size())
+                    .putObject("gen_args_" + continuations.size())
                     .put("arg_0", request.context())
                     .put("arg_1", request.continuation());
             ContextTokens tokens = tokens((int) sample, request);
@@ -125,15 +125,15 @@ final class ClozeRun implements LikelihoodRun {
                             IntStream.of(tokens.context()),
                             IntStream.of(tokens.continuations().get(0)))
                     .toArray();
-            int cut = Math.max(0, ids.length - longest() - 1);
-            texts.add(new Continuation(Arrays.copyOfRange(ids, cut, ids.length), tokens.context().length - cut));
-            mostCut = Math.max(mostCut, cut);
+            int truncated = Math.max(0, ids.length - maxPositions() - 1);
+            continuations.add(new Continuation(Arrays.copyOfRange(ids, truncated, ids.length), tokens.context().length - truncated));
+            maxTruncated = Math.max(maxTruncated, truncated);
         }
-        judge(line, question, model.likelihoods(texts, cancelled));
-        return line.put(TOKENS_CUT, mostCut);
+        grade(line, question, model.likelihoods(continuations, cancelled));
+        return line.put(TOKENS_CUT, maxTruncated);
     }
 
-    private void judge(ObjectNode line, ClozeQuestion question, List<Likelihood> scores) {
+    private void grade(ObjectNode line, ClozeQuestion question, List<Likelihood> scores) {
         ArrayNode responses = line.putArray("resps");
         ArrayNode filtered = line.putArray("filtered_resps");
         List<Likelihood> perCharacter = new ArrayList<>();
@@ -156,15 +156,15 @@ final class ClozeRun implements LikelihoodRun {
     @Override
     public TaskScore score(List<ObjectNode> lines) {
         Map<String, Double> metrics = new LinkedHashMap<>();
-        Map<String, Boolean> better = new LinkedHashMap<>();
+        Map<String, Boolean> higherIsBetter = new LinkedHashMap<>();
         for (String metric : benchmark.metrics()) {
             SampleMean mean = SampleLine.mean(lines, metric);
             metrics.put(metric, mean.mean());
             metrics.put(metric + "_stderr", mean.standardError());
-            better.put(metric, true);
+            higherIsBetter.put(metric, true);
         }
         return new TaskScore(
-                name(), name(), metrics, better, lines.size(), data.questions().size(), fewShot());
+                name(), name(), metrics, higherIsBetter, lines.size(), data.questions().size(), fewShot());
     }
 
     private int fewShot() {
@@ -173,11 +173,11 @@ final class ClozeRun implements LikelihoodRun {
 
     @Override
     public Optional<String> note(List<ObjectNode> lines) {
-        long cut =
+        long truncated =
                 lines.stream().filter(line -> line.path(TOKENS_CUT).asInt() > 0).count();
-        return cut == 0
+        return truncated == 0
                 ? Optional.empty()
-                : Optional.of(cut + " prompts of " + name() + " are too long for the model and were truncated at the"
+                : Optional.of(truncated + " prompts of " + name() + " are too long for the model and were truncated at the"
                         + " start; the samples file says which (" + TOKENS_CUT + ")");
     }
 

@@ -14,19 +14,19 @@ import org.steelworks.text.tokens.Tokenizer;
 record ContextTokens(int[] context, List<int[]> continuations) {
 
     /** @throws IOException if a continuation has no tokens of its own */
-    static ContextTokens of(String text, List<String> continuations, Tokenizer words) throws IOException {
+    static ContextTokens of(String text, List<String> continuations, Tokenizer tokenizer) throws IOException {
         String context = PythonText.stripTrailing(text);
-        int[] ids = words.encodePrompt(context);
-        List<int[]> rests = new ArrayList<>();
+        int[] ids = tokenizer.encodePrompt(context);
+        List<int[]> continuationIds = new ArrayList<>();
         for (String continuation : continuations) {
-            int[] whole = words.encodePrompt(text + continuation);
-            if (whole.length <= ids.length) {
-                throw new IOException(words + " merges '" + continuation + "' with the end of the question, '"
+            int[] combined = tokenizer.encodePrompt(text + continuation);
+            if (combined.length <= ids.length) {
+                throw new IOException(tokenizer + " merges '" + continuation + "' with the end of the question, '"
                         + context.substring(context.lastIndexOf('\n') + 1)
                         + "', so the lm-eval style cannot score it; use --style original");
             }
-            rests.add(Arrays.copyOfRange(whole, ids.length, whole.length));
+            continuationIds.add(Arrays.copyOfRange(combined, ids.length, combined.length));
         }
-        return new ContextTokens(ids, rests);
+        return new ContextTokens(ids, continuationIds);
     }
 }

@@ -92,7 +92,7 @@ public final class EvalRun {
      */
     public static void open(EvalSpec spec, OpenEvaluation.Work work) throws IOException {
         EvalRun run = of(spec, (task, done, total) -> {}, () -> false, Clock.system(ZoneId.systemDefault()));
-        run.opened(spec.device(), (model, tasks) -> {
+        run.withModel(spec.device(), (model, tasks) -> {
             try (GenerationQueue queue = model.queue(TORCH_CPU_ROWS, () -> false)) {
                 work.with(new OpenEvaluation(run.identity(model), model, tasks, queue));
             }
@@ -104,11 +104,11 @@ public final class EvalRun {
      * Writes the results from an evaluation's journal and computes any missing samples. Runs on the CPU, because the
      * control node that calls it may have no GPU.
      *
-     * @param beganMillis the evaluation's start time in epoch milliseconds
+     * @param startMillis the evaluation's start time in epoch milliseconds
      */
-    public static ScoreReport finish(EvalSpec spec, long beganMillis) throws IOException {
+    public static ScoreReport finish(EvalSpec spec, long startMillis) throws IOException {
         return of(spec, (task, done, total) -> {}, () -> false, Clock.system(ZoneId.systemDefault()))
-                .evaluate(spec.device().onHost(), beganMillis);
+                .evaluate(spec.device().onHost(), startMillis);
     }
 
     static ScoreReport run(EvalSpec spec, EvalListener listener, BooleanSupplier cancelled, Clock clock)
@@ -118,27 +118,27 @@ public final class EvalRun {
 
     private static EvalRun of(EvalSpec spec, EvalListener listener, BooleanSupplier cancelled, Clock clock)
             throws IOException {
-        boolean isOwnFile =
-                Files.isRegularFile(spec.data()) && spec.tasks().stream().allMatch(EvalTask::readsOwnFiles);
-        if (!Files.isDirectory(spec.data()) && !isOwnFile) {
+        boolean isCustomFile =
+                Files.isRegularFile(spec.data()) && spec.tasks().stream().allMatch(EvalTask::readsCustomFiles);
+        if (!Files.isDirectory(spec.data()) && !isCustomFile) {
             throw new NoSuchFileException(
                     spec.data() + ": there is no such folder; specify the folder of the evaluation's data with --data");
         }
-        EvalSpec whole = spec.promptMappers() == null ? spec.withPromptMappers(mappersOfData(spec)) : spec;
-        return new EvalRun(whole, listener, cancelled, clock);
+        EvalSpec resolved = spec.promptMappers() == null ? spec.withPromptMappers(mappersOfData(spec)) : spec;
+        return new EvalRun(resolved, listener, cancelled, clock);
     }
 
     private static List<String> mappersOfData(EvalSpec spec) throws IOException {
         return spec.tasks().contains(EvalTask.CMMLU) ? PromptsFile.mappers(spec.data(EvalTask.CMMLU)) : List.of();
     }
 
-    private ScoreReport evaluate(ModelDevice device, long began) throws IOException {
-        return opened(device, (model, runs) -> {
+    private ScoreReport evaluate(ModelDevice device, long startMillis) throws IOException {
+        return withModel(device, (model, runs) -> {
             try (SampleJournal journal = SampleJournal.open(spec.out(), identity(model));
                     GenerationQueue queue = model.queue(TORCH_CPU_ROWS, cancelled)) {
                 Map<TaskRun, List<ObjectNode>> samples =
                         new SampleCollector(runs, journal, listener, cancelled).collect(queue);
-                ScoreReport report = publish(model, samples, journal.found(), began);
+                ScoreReport report = publish(model, samples, journal.initialSize(), startMillis);
                 journal.remove();
                 return report;
             }
@@ -150,7 +150,7 @@ public final class EvalRun {
         T with(LanguageModel model, List<TaskRun> runs) throws IOException;
     }
 
-    private <T> T opened(ModelDevice device, Work<T> work) throws IOException {
+    private <T> T withModel(ModelDevice device, Work<T> work) throws IOException {
         PromptMappers mappers = PromptMappers.of(spec.promptMappers());
         List<Opener> openers = new ArrayList<>();
         for (EvalTask task : spec.tasks()) {
@@ -158,7 +158,7 @@ public final class EvalRun {
         }
         List<TaskRun> runs = new ArrayList<>();
         ModelChoice choice = new ModelChoice(
-                spec.model(), spec.tokenizer(), spec.base(), spec.asking().thinking());
+                spec.model(), spec.tokenizer(), spec.base(), spec.promptOptions().thinking());
         try (LanguageModel model = LanguageModel.load(choice, device)) {
             for (Opener opener : openers) {
                 runs.addAll(opener.open(model));
@@ -179,8 +179,8 @@ public final class EvalRun {
         Path data = spec.data(task);
         return switch (task) {
             case CMMLU, CEVAL, MMLU -> {
-                ChoiceExam exam = ChoiceExam.of(task).orElseThrow();
-                ExamFolder folder = ExamFolder.read(data, exam, spec.asking().wanted(exam, spec.fewShot()), skipped);
+                ChoiceExam benchmark = ChoiceExam.of(task).orElseThrow();
+                ExamFolder folder = ExamFolder.read(data, benchmark, spec.promptOptions().requirements(benchmark, spec.fewShot()), skipped);
                 yield model -> subjects(folder, model, mappers);
             }
             case GSM8K -> model -> List.of(Gsm8kRun.open(data, model, spec, mappers, skipped));
@@ -189,7 +189,7 @@ public final class EvalRun {
             case HELLASWAG, ARC_EASY, ARC_CHALLENGE, PIQA, WINOGRANDE, OPENBOOKQA -> {
                 ClozeBenchmark benchmark = ClozeBenchmark.of(task).orElseThrow();
                 ClozeFiles files =
-                        ClozeFiles.read(benchmark, data, spec.asking().split(), spec.fewShot(), skipped);
+                        ClozeFiles.read(benchmark, data, spec.promptOptions().split(), spec.fewShot(), skipped);
                 EvalTask other = clozeFiles.put(files.file(), task);
                 if (other != null) {
                     throw new InvalidTaskData(files.file() + ": would be read for both " + other.key() + " and "
@@ -198,12 +198,12 @@ public final class EvalRun {
                 yield model -> List.of(new ClozeRun(benchmark, files, model, spec, mappers));
             }
             case BITS_PER_BYTE -> {
-                TextDocuments documents = TextDocuments.read(ownFiles(task), spec.limit(), skipped);
+                TextDocuments documents = TextDocuments.read(customDataPath(task), spec.limit(), skipped);
                 yield model -> List.of(new BitsPerByteRun(documents, model));
             }
             case EXAMPLES -> {
-                ExampleReward reward = spec.asking().reward();
-                OwnExamples examples = OwnExamples.read(ownFiles(task), reward, spec.limit(), skipped);
+                ExampleReward reward = spec.promptOptions().reward();
+                OwnExamples examples = OwnExamples.read(customDataPath(task), reward, spec.limit(), skipped);
                 yield model -> List.of(new ExamplesRun(examples, model, reward, mappers));
             }
         };
@@ -213,30 +213,30 @@ public final class EvalRun {
      * Returns the data path of a task that accepts arbitrary files. Next to benchmarks, it needs its own folder, or it
      * would read their files too.
      */
-    private Path ownFiles(EvalTask task) throws NoSuchFileException {
+    private Path customDataPath(EvalTask task) throws NoSuchFileException {
         Path data = spec.data(task);
-        if (data.equals(spec.data()) && !spec.tasks().stream().allMatch(EvalTask::readsOwnFiles)) {
+        if (data.equals(spec.data()) && !spec.tasks().stream().allMatch(EvalTask::readsCustomFiles)) {
             throw new NoSuchFileException(data.resolve(task.key()) + ": there is no such folder; put the files of "
                     + task.key() + " there, or evaluate that task separately");
         }
         return data;
     }
 
-    private List<TaskRun> subjects(ExamFolder exam, LanguageModel model, PromptMappers mappers) throws IOException {
-        Optional<LetterTask> letters = spec.asking().byLetters(exam.exam());
+    private List<TaskRun> subjects(ExamFolder folder, LanguageModel model, PromptMappers mappers) throws IOException {
+        Optional<LetterTask> letterTask = spec.promptOptions().byLetters(folder.benchmark());
         List<TaskRun> runs = new ArrayList<>();
-        for (String subject : exam.subjects().keySet()) {
+        for (String subject : folder.subjects().keySet()) {
             runs.add(
-                    letters.isPresent()
-                            ? LetterExamRun.open(letters.get(), exam, subject, model, spec.limit(), mappers)
-                            : ChatExamRun.open(exam, subject, model, spec, mappers));
+                    letterTask.isPresent()
+                            ? LetterExamRun.open(letterTask.get(), folder, subject, model, spec.limit(), mappers)
+                            : ChatExamRun.open(folder, subject, model, spec, mappers));
         }
         return runs;
     }
 
     /** Hashes everything that a sample's result depends on, except its prompt. */
     private String identity(LanguageModel model) throws IOException {
-        String all = String.join(
+        String key = String.join(
                 "\n",
                 model.digest().hex(),
                 ModelConfigReader.write(model.spec()).toString(),
@@ -244,28 +244,28 @@ public final class EvalRun {
                 spec.device().identity(model.spec()));
         if (model.hasTokenizer() && model.tokenizer().promptStart().length > 0) {
             // the tokenizer's digest does not cover these tokens
-            all += Arrays.toString(model.tokenizer().promptStart());
+            key += Arrays.toString(model.tokenizer().promptStart());
         }
-        if (spec.asking().thinking() != Thinking.AUTO) {
-            all += "\nthinking " + spec.asking().thinking().key();
+        if (spec.promptOptions().thinking() != Thinking.AUTO) {
+            key += "\nthinking " + spec.promptOptions().thinking().key();
         }
-        return Sha256.of(all).substring(0, 16);
+        return Sha256.of(key).substring(0, 16);
     }
 
-    private ScoreReport publish(LanguageModel model, Map<TaskRun, List<ObjectNode>> samples, long resumed, long began)
+    private ScoreReport publish(LanguageModel model, Map<TaskRun, List<ObjectNode>> samples, long resumed, long startMillis)
             throws IOException {
         List<TaskScore> scores = new ArrayList<>();
         Map<String, ObjectNode> settings = new LinkedHashMap<>();
         Map<TaskScore, ExamPart> parts = new LinkedHashMap<>();
-        Shortened shortened = Shortened.NONE;
+        Shortened truncation = Shortened.NONE;
         for (Map.Entry<TaskRun, List<ObjectNode>> task : samples.entrySet()) {
             TaskScore score = task.getKey().score(task.getValue());
             scores.add(score);
-            ObjectNode about = task.getKey().settings();
-            Shortened here = Shortened.of(task.getValue());
-            here.describe(about);
-            shortened = shortened.plus(here);
-            settings.put(score.name(), about);
+            ObjectNode taskSettings = task.getKey().settings();
+            Shortened taskTruncation = Shortened.of(task.getValue());
+            taskTruncation.addTo(taskSettings);
+            truncation = truncation.plus(taskTruncation);
+            settings.put(score.name(), taskSettings);
             task.getKey().part().ifPresent(part -> parts.put(score, part));
         }
         List<TaskScore.Group> groups = ExamGroups.of(parts);
@@ -276,15 +276,15 @@ public final class EvalRun {
             files.add(writer.samples(task.getKey().name(), task.getValue()));
         }
         List<String> notes = notes(model, parts.values());
-        notes.addAll(skipped.told());
-        shortened.note().ifPresent(notes::add);
+        notes.addAll(skipped.summarize());
+        truncation.note().ifPresent(notes::add);
         samples.forEach((run, lines) -> run.note(lines).ifPresent(notes::add));
         for (Map.Entry<String, ObjectNode> answers : Submission.of(samples).entrySet()) {
             notes.add("the correct answers of " + answers.getKey() + " are not public, so it has no score here; submit "
-                    + writer.handIn(answers.getKey(), answers.getValue()));
+                    + writer.submission(answers.getKey(), answers.getValue()));
         }
-        double seconds = (clock.millis() - began) / 1000.0;
-        ResultsJson json = new ResultsJson(name, arguments(model), began, seconds);
+        double seconds = (clock.millis() - startMillis) / 1000.0;
+        ResultsJson json = new ResultsJson(name, arguments(model), startMillis, seconds);
         Path results = writer.results(json.of(scores, groups, settings));
         return new ScoreReport(model.name(), scores, groups, results, files, resumed, notes, seconds);
     }
@@ -295,11 +295,11 @@ public final class EvalRun {
             notes.add("prompts are processed by the cleaning operators " + String.join(", ", spec.promptMappers()));
         }
         for (ExamPart part : parts) {
-            if (part.exam().categoriesOf(part.subject()).isEmpty()) {
+            if (part.benchmark().categoriesOf(part.subject()).isEmpty()) {
                 notes.add(part.subject() + " is not a subject of "
-                        + part.exam().key().toUpperCase(Locale.ROOT)
-                        + (spec.asking().byLetters(part.exam()).isPresent()
-                                ? ": prompts call it '" + part.exam().nameOf(part.subject()) + "', and its"
+                        + part.benchmark().key().toUpperCase(Locale.ROOT)
+                        + (spec.promptOptions().byLetters(part.benchmark()).isPresent()
+                                ? ": prompts call it '" + part.benchmark().nameOf(part.subject()) + "', and its"
                                 : ": its")
                         + " score counts for " + part.group() + ", but not for any category");
             }
@@ -318,8 +318,8 @@ public final class EvalRun {
         arguments.put("threads", Integer.toString(spec.device().threads()));
         arguments.put("limit", spec.limit() == EvalSpec.ALL ? "" : Long.toString(spec.limit()));
         arguments.put("prompt_mappers", String.join(",", spec.promptMappers()));
-        if (spec.asking().thinking() != Thinking.AUTO) {
-            arguments.put("thinking", spec.asking().thinking().key());
+        if (spec.promptOptions().thinking() != Thinking.AUTO) {
+            arguments.put("thinking", spec.promptOptions().thinking().key());
         }
         return arguments;
     }

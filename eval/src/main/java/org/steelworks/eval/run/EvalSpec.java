@@ -22,7 +22,7 @@ import org.steelworks.eval.task.reward.ExactMatch;
  * @param promptMappers the preprocessing operators to apply to each prompt before tokenization, so that prompts match
  *     the training text. They run in order with default parameters. Null selects the operators listed with the data.
  * @param device the device to run on
- * @param asking the prompting options
+ * @param promptOptions the prompting options
  * @param base a replacement for an adapter's base model, or null
  */
 public record EvalSpec(
@@ -35,7 +35,7 @@ public record EvalSpec(
         int fewShot,
         List<String> promptMappers,
         ModelDevice device,
-        PromptOptions asking,
+        PromptOptions promptOptions,
         Path base) {
     /** No limit. */
     public static final long ALL = Long.MAX_VALUE;
@@ -51,13 +51,13 @@ public record EvalSpec(
                     "limit " + limit + " must be at least 1, few-shot " + fewShot + " must not be negative");
         }
         for (EvalTask task : tasks) {
-            if (asking.style() == Style.LM_EVAL && (task == EvalTask.GSM8K || task == EvalTask.HUMANEVAL)) {
+            if (promptOptions.style() == Style.LM_EVAL && (task == EvalTask.GSM8K || task == EvalTask.HUMANEVAL)) {
                 throw new IllegalArgumentException("the lm-eval style is not available for " + task.key()
                         + ": evaluate it separately, in the style " + Style.ORIGINAL.key());
             }
-            ChoiceExam.of(task).ifPresent(asking::byLetters);
+            ChoiceExam.of(task).ifPresent(promptOptions::byLetters);
         }
-        if (!(asking.reward() instanceof ExactMatch) && !tasks.contains(EvalTask.EXAMPLES)) {
+        if (!(promptOptions.reward() instanceof ExactMatch) && !tasks.contains(EvalTask.EXAMPLES)) {
             throw new IllegalArgumentException(
                     "a reward scores only the task examples: add that task, or leave out the reward");
         }
@@ -74,8 +74,8 @@ public record EvalSpec(
             int fewShot,
             List<String> promptMappers,
             ModelDevice device,
-            PromptOptions asking) {
-        this(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, asking, null);
+            PromptOptions promptOptions) {
+        this(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, promptOptions, null);
     }
 
     /**
@@ -83,32 +83,32 @@ public record EvalSpec(
      * tokenizer.
      */
     public static EvalSpec of(Path model, List<EvalTask> tasks, Path data, Path out) {
-        return new EvalSpec(model, null, tasks, data, out, ALL, 0, null, ModelDevice.cpu(1), PromptOptions.USUAL);
+        return new EvalSpec(model, null, tasks, data, out, ALL, 0, null, ModelDevice.cpu(1), PromptOptions.DEFAULT);
     }
 
     /** Folder of a task's data. */
     public Path data(EvalTask task) {
-        Path own = data.resolve(task.key());
-        return Files.isDirectory(own) ? own : data;
+        Path taskFolder = data.resolve(task.key());
+        return Files.isDirectory(taskFolder) ? taskFolder : data;
     }
 
     public EvalSpec withModel(Path other) {
-        return new EvalSpec(other, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, asking, base);
+        return new EvalSpec(other, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, promptOptions, base);
     }
 
     public EvalSpec withLimit(long samples) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, samples, fewShot, promptMappers, device, asking, base);
+        return new EvalSpec(model, tokenizer, tasks, data, out, samples, fewShot, promptMappers, device, promptOptions, base);
     }
 
     public EvalSpec withFewShot(int examples) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, limit, examples, promptMappers, device, asking, base);
+        return new EvalSpec(model, tokenizer, tasks, data, out, limit, examples, promptMappers, device, promptOptions, base);
     }
 
-    public EvalSpec withAsking(PromptOptions other) {
+    public EvalSpec withPromptOptions(PromptOptions other) {
         return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, other, base);
     }
 
     public EvalSpec withPromptMappers(List<String> names) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, names, device, asking, base);
+        return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, names, device, promptOptions, base);
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.eval.task.Style;
  */
 final class ExamGroups {
     private static final String ACCURACY = "acc";
-    private static final String ERROR = "_stderr";
+    private static final String STDERR_SUFFIX = "_stderr";
     /** The version reported for groups in Steel-LLM's style. */
     private static final String VERSION = "1.0";
 
@@ -28,70 +28,70 @@ final class ExamGroups {
      */
     static List<TaskScore.Group> of(Map<TaskScore, ExamPart> scores) {
         Map<String, Map<String, TaskScore>> subjects = new LinkedHashMap<>();
-        Map<String, ExamPart> exams = new LinkedHashMap<>();
+        Map<String, ExamPart> benchmarks = new LinkedHashMap<>();
         scores.forEach((score, part) -> {
             if (score.metrics().containsKey(ACCURACY)) {
-                exams.putIfAbsent(part.group(), part);
+                benchmarks.putIfAbsent(part.group(), part);
                 subjects.computeIfAbsent(part.group(), group -> new LinkedHashMap<>())
                         .put(part.subject(), score);
             }
         });
         List<TaskScore.Group> groups = new ArrayList<>();
-        exams.forEach((name, part) -> groups.addAll(
+        benchmarks.forEach((name, part) -> groups.addAll(
                 part.style() == Style.LM_EVAL
-                        ? harness(part, subjects.get(name))
-                        : original(part, subjects.get(name))));
+                        ? aggregateAsLmEval(part, subjects.get(name))
+                        : aggregateAsSteelLlm(part, subjects.get(name))));
         return groups;
     }
 
-    private static List<TaskScore.Group> original(ExamPart part, Map<String, TaskScore> subjects) {
-        ChoiceExam exam = part.exam();
+    private static List<TaskScore.Group> aggregateAsSteelLlm(ExamPart part, Map<String, TaskScore> subjects) {
+        ChoiceExam benchmark = part.benchmark();
         List<TaskScore.Group> groups = new ArrayList<>();
         groups.add(new TaskScore.Group(
                 part.group(),
                 part.group(),
-                original(exam, subjects.values()),
+                aggregateAsSteelLlm(benchmark, subjects.values()),
                 names(subjects.values()),
                 VERSION,
-                coverage(exam.subjects(), subjects)));
-        for (String category : exam.categories()) {
-            Map<String, TaskScore> members = members(exam, category, subjects);
+                coverage(benchmark.subjects(), subjects)));
+        for (String category : benchmark.categories()) {
+            Map<String, TaskScore> members = members(benchmark, category, subjects);
             if (!members.isEmpty()) {
                 String name = part.group() + "_" + category;
                 groups.add(new TaskScore.Group(
                         name,
                         "- " + name,
-                        original(exam, members.values()),
+                        aggregateAsSteelLlm(benchmark, members.values()),
                         names(members.values()),
                         VERSION,
-                        coverage(subjects(exam, category), members)));
+                        coverage(subjects(benchmark, category), members)));
             }
         }
         return groups;
     }
 
     /** Builds lm-eval's groups. Only MMLU has categories there, and they are the members of its overall group. */
-    private static List<TaskScore.Group> harness(ExamPart part, Map<String, TaskScore> subjects) {
-        ChoiceExam exam = part.exam();
-        String version = LetterTask.of(exam, part.style()).orElseThrow().groupVersion();
+    private static List<TaskScore.Group> aggregateAsLmEval(ExamPart part, Map<String, TaskScore> subjects) {
+        ChoiceExam benchmark = part.benchmark();
+        String version = LetterTask.of(benchmark, part.style()).orElseThrow().groupVersion();
         List<TaskScore.Group> categories = new ArrayList<>();
-        for (String category : exam == ChoiceExam.MMLU ? exam.categories() : List.<String>of()) {
-            Map<String, TaskScore> members = members(exam, category, subjects);
+        for (String category : benchmark == ChoiceExam.MMLU ? benchmark.categories() : List.<String>of()) {
+            Map<String, TaskScore> members = members(benchmark, category, subjects);
             if (!members.isEmpty()) {
                 String plural = category.equals("social_science") ? "social_sciences" : category;
                 categories.add(new TaskScore.Group(
                         part.group() + "_" + plural,
                         plural.replace('_', ' '),
-                        harness(members.values()),
+                        aggregateAsLmEval(members.values()),
                         names(members.values()),
                         version,
-                        coverage(subjects(exam, category), members)));
+                        coverage(subjects(benchmark, category), members)));
             }
         }
         List<String> members =
                 new ArrayList<>(categories.stream().map(TaskScore.Group::name).toList());
         subjects.forEach((subject, score) -> {
-            if (categories.isEmpty() || exam.categoriesOf(subject).isEmpty()) {
+            if (categories.isEmpty() || benchmark.categoriesOf(subject).isEmpty()) {
                 members.add(score.name());
             }
         });
@@ -99,10 +99,10 @@ final class ExamGroups {
         groups.add(new TaskScore.Group(
                 part.group(),
                 part.group(),
-                harness(subjects.values()),
+                aggregateAsLmEval(subjects.values()),
                 members,
                 version,
-                coverage(exam.subjects(), subjects)));
+                coverage(benchmark.subjects(), subjects)));
         groups.addAll(categories);
         return groups;
     }
@@ -111,38 +111,38 @@ final class ExamGroups {
         return scores.stream().map(TaskScore::name).toList();
     }
 
-    private static List<String> subjects(ChoiceExam exam, String category) {
-        return exam.subjects().stream()
-                .filter(subject -> exam.categoriesOf(subject).contains(category))
+    private static List<String> subjects(ChoiceExam benchmark, String category) {
+        return benchmark.subjects().stream()
+                .filter(subject -> benchmark.categoriesOf(subject).contains(category))
                 .toList();
     }
 
-    private static Map<String, TaskScore> members(ChoiceExam exam, String category, Map<String, TaskScore> subjects) {
+    private static Map<String, TaskScore> members(ChoiceExam benchmark, String category, Map<String, TaskScore> subjects) {
         Map<String, TaskScore> members = new LinkedHashMap<>(subjects);
-        members.keySet().removeIf(subject -> !exam.categoriesOf(subject).contains(category));
+        members.keySet().removeIf(subject -> !benchmark.categoriesOf(subject).contains(category));
         return members;
     }
 
     /** Returns "N of M subjects", or empty if all or none of the benchmark's standard subjects are present. */
-    private static String coverage(List<String> all, Map<String, TaskScore> there) {
-        long known = all.stream().filter(there::containsKey).count();
+    private static String coverage(List<String> all, Map<String, TaskScore> present) {
+        long known = all.stream().filter(present::containsKey).count();
         return known == 0 || known == all.size() ? "" : known + " of " + all.size() + " subjects";
     }
 
-    private static Map<String, Double> original(ChoiceExam exam, Collection<TaskScore> scores) {
+    private static Map<String, Double> aggregateAsSteelLlm(ChoiceExam benchmark, Collection<TaskScore> scores) {
         double sum = 0;
         double variance = 0;
         for (TaskScore score : scores) {
-            double error = score.metrics().get(ACCURACY + ERROR);
+            double error = score.metrics().get(ACCURACY + STDERR_SUFFIX);
             sum += score.metrics().get(ACCURACY);
             variance += error * error;
         }
         double byQuestion = byQuestion(scores, ACCURACY);
         Map<String, Double> metrics = new LinkedHashMap<>();
-        metrics.put(ACCURACY, exam.countsQuestions() ? byQuestion : sum / scores.size());
+        metrics.put(ACCURACY, benchmark.weightsByQuestion() ? byQuestion : sum / scores.size());
         metrics.put(
-                ACCURACY + ERROR,
-                exam.countsQuestions()
+                ACCURACY + STDERR_SUFFIX,
+                benchmark.weightsByQuestion()
                         ? StrictMath.sqrt(byQuestion * (1 - byQuestion) / samples(scores))
                         : StrictMath.sqrt(variance) / scores.size());
         metrics.put("acc_by_question", byQuestion);
@@ -150,29 +150,29 @@ final class ExamGroups {
     }
 
     /** Computes lm-eval's group metrics. The standard error uses the pooled within-subject variance. */
-    private static Map<String, Double> harness(Collection<TaskScore> scores) {
+    private static Map<String, Double> aggregateAsLmEval(Collection<TaskScore> scores) {
         Map<String, Double> metrics = new LinkedHashMap<>();
         long samples = samples(scores);
         for (String metric : List.of(ACCURACY, ACCURACY + "_norm")) {
             if (scores.stream().allMatch(score -> score.metrics().containsKey(metric))) {
                 double squares = 0;
                 for (TaskScore score : scores) {
-                    double error = score.metrics().get(metric + ERROR);
+                    double error = score.metrics().get(metric + STDERR_SUFFIX);
                     squares += (score.samples() - 1) * error * error * score.samples();
                 }
                 metrics.put(metric, byQuestion(scores, metric));
-                metrics.put(metric + ERROR, StrictMath.sqrt(squares / (samples - scores.size()) / samples));
+                metrics.put(metric + STDERR_SUFFIX, StrictMath.sqrt(squares / (samples - scores.size()) / samples));
             }
         }
         return metrics;
     }
 
     private static double byQuestion(Collection<TaskScore> scores, String metric) {
-        double right = 0;
+        double correct = 0;
         for (TaskScore score : scores) {
-            right += score.metrics().get(metric) * score.samples();
+            correct += score.metrics().get(metric) * score.samples();
         }
-        return right / samples(scores);
+        return correct / samples(scores);
     }
 
     private static long samples(Collection<TaskScore> scores) {

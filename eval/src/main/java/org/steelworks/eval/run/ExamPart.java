@@ -11,4 +11,4 @@ import org.steelworks.eval.task.Style;
  * @param split the evaluated split
  * @param subject the subject's name in the benchmark's files
  */
-record ExamPart(ChoiceExam exam, Style style, String group, String split, String subject) {}
+record ExamPart(ChoiceExam benchmark, Style style, String group, String split, String subject) {}

@@ -31,7 +31,7 @@ final class ExamplesRun implements TaskRun {
     private static final String REWARD = "reward";
 
     /** The maximum answer length for rewards other than exact match. */
-    private static final int TOKENS = 2048;
+    private static final int MAX_ANSWER_TOKENS = 2048;
 
     /** For exact match, an answer is limited to twice the reference's tokens plus this margin. */
     private static final int SPARE_TOKENS = 32;
@@ -87,24 +87,24 @@ final class ExamplesRun implements TaskRun {
     }
 
     @Override
-    public void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done)
+    public void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
             throws IOException {
         OwnExamples.Question question = data.questions().get((int) sample);
-        JsonNode key = question.row().path("answer");
-        String target = key.isContainerNode() ? key.toString() : key.asText("");
+        JsonNode reference = question.row().path("answer");
+        String target = reference.isContainerNode() ? reference.toString() : reference.asText("");
         ObjectNode doc = JsonNodeFactory.instance.objectNode();
         doc.put("question", question.messages().stream().map(ChatMessage::text).collect(Collectors.joining("\n\n")));
         ObjectNode line = SampleLine.of(sample, doc.put("answer", target), target, promptHash(sample));
-        String expected = key.isContainerNode() ? target : FinalAnswer.of(target);
-        int tokens = isExact() ? 2 * model.tokenizer().encodeLiterally(expected).length + SPARE_TOKENS : TOKENS;
-        new WrittenAnswer(model, tokens)
-                .write(prompts.get((int) sample), line, queue, answered -> done.accept(judge(question, answered)));
+        String expected = reference.isContainerNode() ? target : FinalAnswer.of(target);
+        int maxTokens = isExact() ? 2 * model.tokenizer().encodeLiterally(expected).length + SPARE_TOKENS : MAX_ANSWER_TOKENS;
+        new WrittenAnswer(model, maxTokens)
+                .enqueue(prompts.get((int) sample), line, queue, answered -> sink.accept(grade(question, answered)));
     }
 
-    private ObjectNode judge(OwnExamples.Question question, ObjectNode line) throws IOException {
+    private ObjectNode grade(OwnExamples.Question question, ObjectNode line) throws IOException {
         String answer = WrittenAnswer.answer(line);
         double value = reward.of(question.row(), isExact() ? answer : WrittenAnswer.response(line));
-        WrittenAnswer.verdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
+        WrittenAnswer.putVerdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
         return line.put(REWARD, value);
     }
 
@@ -115,18 +115,18 @@ final class ExamplesRun implements TaskRun {
     @Override
     public TaskScore score(List<ObjectNode> lines) {
         Map<String, Double> metrics = new LinkedHashMap<>();
-        Map<String, Boolean> better = new LinkedHashMap<>();
+        Map<String, Boolean> higherIsBetter = new LinkedHashMap<>();
         for (String metric : isExact() ? List.of(ACCURACY) : List.of(ACCURACY, REWARD)) {
             SampleMean mean = SampleLine.mean(lines, metric);
             metrics.put(metric, mean.mean());
             metrics.put(metric + "_stderr", mean.standardError());
-            better.put(metric, true);
+            higherIsBetter.put(metric, true);
         }
         metrics.put(
                 WrittenAnswer.CUT_OFF,
                 SampleLine.mean(lines, WrittenAnswer.CUT_OFF).mean());
-        better.put(WrittenAnswer.CUT_OFF, false);
-        return new TaskScore(name(), name(), metrics, better, lines.size(), data.available(), 0);
+        higherIsBetter.put(WrittenAnswer.CUT_OFF, false);
+        return new TaskScore(name(), name(), metrics, higherIsBetter, lines.size(), data.available(), 0);
     }
 
     @Override

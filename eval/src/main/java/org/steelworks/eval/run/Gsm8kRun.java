@@ -14,18 +14,18 @@ import org.steelworks.eval.task.answer.NumberAnswer;
 /** Evaluates GSM8K word problems in chat mode. The last number in the response is the answer. */
 final class Gsm8kRun {
     static final String NAME = "gsm8k_chat";
-    private static final int TOKENS = 6096;
+    private static final int MAX_ANSWER_TOKENS = 6096;
 
     private Gsm8kRun() {}
 
     /** Reads the problems and makes all prompts. */
     static TaskRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers, PassedOver skipped)
             throws IOException {
-        WrittenAnswer answers = new WrittenAnswer(model, TOKENS);
+        WrittenAnswer answers = new WrittenAnswer(model, MAX_ANSWER_TOKENS);
         List<Gsm8kFile.Problem> problems = Gsm8kFile.problems(data, skipped);
         StringBuilder examples = new StringBuilder();
         for (Gsm8kFile.Problem example : Gsm8kFile.examples(data, spec.fewShot(), skipped)) {
-            examples.append(steps(example.question()))
+            examples.append(stepByStepPrompt(example.question()))
                     .append('\n')
                     .append(example.solution())
                     .append("\nThe answer is ")
@@ -39,22 +39,22 @@ final class Gsm8kRun {
                     .put("question", problem.question())
                     .put("answer", problem.answer());
             WrittenAnswer.Question question = answers.question(
-                    problem.question(), core -> mappers.map(spec.fewShot() == 0 ? core : examples + steps(core)));
+                    problem.question(), questionText -> mappers.map(spec.fewShot() == 0 ? questionText : examples + stepByStepPrompt(questionText)));
             samples.add(new ChatProblemRun.Problem(doc, problem.answer(), question));
         }
-        return new ChatProblemRun(NAME, answers, spec.fewShot(), problems.size(), samples, Gsm8kRun::judge);
+        return new ChatProblemRun(NAME, answers, spec.fewShot(), problems.size(), samples, Gsm8kRun::grade);
     }
 
-    private static String steps(String question) {
+    private static String stepByStepPrompt(String question) {
         return "Question: " + question + "\nLet's think step by step";
     }
 
     /** Grades the answer in {@code line} and adds the verdict to that line. */
-    static void judge(ObjectNode line) {
+    static void grade(ObjectNode line) {
         String response = WrittenAnswer.answer(line);
         String last = NumberAnswer.last(response).orElse("");
-        boolean right =
+        boolean correct =
                 NumberAnswer.same(response, line.path("doc").path("answer").asText());
-        WrittenAnswer.verdict(line, last, "last number", !last.isEmpty(), right);
+        WrittenAnswer.putVerdict(line, last, "last number", !last.isEmpty(), correct);
     }
 }

@@ -19,7 +19,7 @@ import org.steelworks.eval.task.answer.Found;
 /** Evaluates HumanEval in chat mode as pass@1: a generated function is correct if it passes its test. */
 final class HumanEvalRun {
     static final String NAME = "humaneval_chat";
-    private static final int TOKENS = 1024;
+    private static final int MAX_ANSWER_TOKENS = 1024;
 
     private HumanEvalRun() {}
 
@@ -34,7 +34,7 @@ final class HumanEvalRun {
         List<CodeProblem> chosen = all.subList(0, (int) Math.min(spec.limit(), all.size()));
         PythonSandbox sandbox = PythonSandbox.open();
         requireSolutions(chosen, sandbox);
-        WrittenAnswer answers = new WrittenAnswer(model, TOKENS);
+        WrittenAnswer answers = new WrittenAnswer(model, MAX_ANSWER_TOKENS);
         List<ChatProblemRun.Problem> samples = new ArrayList<>();
         for (CodeProblem problem : chosen) {
             ObjectNode doc = JsonNodeFactory.instance
@@ -48,7 +48,7 @@ final class HumanEvalRun {
                     answers.question(problem.text(), text -> mappers.map(problem.question(text)));
             samples.add(new ChatProblemRun.Problem(doc, problem.solution(), question));
         }
-        return new ChatProblemRun(NAME, answers, 0, all.size(), samples, line -> judge(List.of(line), sandbox));
+        return new ChatProblemRun(NAME, answers, 0, all.size(), samples, line -> grade(List.of(line), sandbox));
     }
 
     /** Checks that the reference solutions pass. Otherwise, generated programs would fail for the same reason. */
@@ -75,8 +75,8 @@ final class HumanEvalRun {
      *
      * @param lines samples with a problem and an answer. The verdicts are added to them.
      */
-    static void judge(List<ObjectNode> lines, PythonSandbox sandbox) throws IOException {
-        List<Found> found = new ArrayList<>();
+    static void grade(List<ObjectNode> lines, PythonSandbox sandbox) throws IOException {
+        List<Found> extracted = new ArrayList<>();
         List<String> programs = new ArrayList<>();
         for (ObjectNode line : lines) {
             JsonNode doc = line.path("doc");
@@ -87,14 +87,14 @@ final class HumanEvalRun {
                     doc.path("canonical_solution").asText(),
                     doc.path("test").asText());
             Found code = CodeAnswer.of(WrittenAnswer.answer(line), problem.function());
-            found.add(code);
+            extracted.add(code);
             programs.add(problem.program(code.answer()));
         }
         List<Verdict> verdicts = sandbox.run(programs);
         for (int i = 0; i < lines.size(); i++) {
-            Found code = found.get(i);
+            Found code = extracted.get(i);
             Verdict verdict = verdicts.get(i);
-            WrittenAnswer.verdict(lines.get(i), code.answer(), code.rule(), code.found(), verdict.passed());
+            WrittenAnswer.putVerdict(lines.get(i), code.answer(), code.rule(), code.found(), verdict.passed());
             lines.get(i).put("verdict", verdict.text());
         }
     }

@@ -31,9 +31,9 @@ final class LetterExamRun implements LikelihoodRun {
     private final List<ChoiceItem> questions;
     private final LetterPrompts prompts;
     private final ContinuationScores scores;
-    private final LetterPrompts.Asked first;
-    private long prepared;
-    private LetterPrompts.Asked asked;
+    private final LetterPrompts.Asked firstPrompt;
+    private long currentSample;
+    private LetterPrompts.Asked currentPrompt;
 
     private LetterExamRun(
             LetterTask task,
@@ -49,8 +49,8 @@ final class LetterExamRun implements LikelihoodRun {
         this.questions = questions;
         this.prompts = prompts;
         this.scores = scores;
-        this.first = prompts.of(questions.get(0));
-        this.asked = first;
+        this.firstPrompt = prompts.of(questions.get(0));
+        this.currentPrompt = firstPrompt;
     }
 
     /**
@@ -59,16 +59,16 @@ final class LetterExamRun implements LikelihoodRun {
      * @throws IOException also if a prompt exceeds the context length even when fully truncated
      */
     static LetterExamRun open(
-            LetterTask task, ExamFolder exam, String subject, LanguageModel model, long limit, PromptMappers mappers)
+            LetterTask task, ExamFolder folder, String subject, LanguageModel model, long limit, PromptMappers mappers)
             throws IOException {
-        ExamFolder.Subject data = exam.subjects().get(subject);
+        ExamFolder.Subject data = folder.subjects().get(subject);
         List<ChoiceItem> questions = data.questions()
                 .subList(0, (int) Math.min(limit, data.questions().size()));
-        LetterPrompts prompts = new LetterPrompts(model, task, exam.exam().nameOf(subject), data.examples(), mappers);
+        LetterPrompts prompts = new LetterPrompts(model, task, folder.benchmark().nameOf(subject), data.examples(), mappers);
         for (ChoiceItem question : questions) {
             prompts.check(question);
         }
-        ExamPart part = new ExamPart(exam.exam(), task.style(), task.key(exam.part()), exam.part(), subject);
+        ExamPart part = new ExamPart(folder.benchmark(), task.style(), task.key(folder.split()), folder.split(), subject);
         return new LetterExamRun(task, part, data, questions, prompts, new ContinuationScores(model));
     }
 
@@ -89,21 +89,21 @@ final class LetterExamRun implements LikelihoodRun {
 
     @Override
     public String promptHash(long sample) throws IOException {
-        return Sha256.of(asked(sample).text());
+        return Sha256.of(currentPrompt(sample).text());
     }
 
     /** Builds prompts lazily and caches only the latest one. */
-    private LetterPrompts.Asked asked(long sample) throws IOException {
-        if (sample != prepared) {
-            asked = prompts.of(questions.get((int) sample));
-            prepared = sample;
+    private LetterPrompts.Asked currentPrompt(long sample) throws IOException {
+        if (sample != currentSample) {
+            currentPrompt = prompts.of(questions.get((int) sample));
+            currentSample = sample;
         }
-        return asked;
+        return currentPrompt;
     }
 
     @Override
     public ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException {
-        LetterPrompts.Asked prompt = asked(sample);
+        LetterPrompts.Asked prompt = currentPrompt(sample);
         List<Likelihood> choices = scores.of(prompt.ids(), prompt.choices(), cancelled);
         int chosen = Likelihood.best(choices);
         ChoiceItem item = questions.get((int) sample);
@@ -137,7 +137,7 @@ final class LetterExamRun implements LikelihoodRun {
             line.put(Shortened.OPTIONS, prompt.cut().option());
         }
         ArrayNode metrics = line.putArray("metrics");
-        if (item.answered()) {
+        if (item.hasAnswer()) {
             task.metrics().forEach(metrics::add);
             task.metrics().forEach(metric -> line.put(metric, chosen == item.answer() ? 1.0 : 0.0));
         }
@@ -147,22 +147,22 @@ final class LetterExamRun implements LikelihoodRun {
     @Override
     public TaskScore score(List<ObjectNode> samples) {
         Map<String, Double> values = new LinkedHashMap<>();
-        Map<String, Boolean> better = new LinkedHashMap<>();
-        if (questions.get(0).answered()) {
+        Map<String, Boolean> higherIsBetter = new LinkedHashMap<>();
+        if (questions.get(0).hasAnswer()) {
             for (String metric : task.metrics()) {
                 SampleMean mean = SampleMean.of(samples.stream()
                         .map(sample -> sample.path(metric).doubleValue())
                         .toList());
                 values.put(metric, mean.mean());
                 values.put(metric + "_stderr", mean.standardError());
-                better.put(metric, true);
+                higherIsBetter.put(metric, true);
             }
         }
         return new TaskScore(
                 name(),
                 alias(),
                 values,
-                better,
+                higherIsBetter,
                 samples.size(),
                 subject.questions().size(),
                 subject.examples().size());
@@ -182,7 +182,7 @@ final class LetterExamRun implements LikelihoodRun {
         settings.put("task", name()).put("output_type", "multiple_choice");
         settings.put("style", task.style().key()).put("split", part.split());
         settings.put("num_fewshot", subject.examples().size());
-        settings.put("description", task.header(part.exam().nameOf(part.subject())));
+        settings.put("description", task.header(part.benchmark().nameOf(part.subject())));
         settings.put("target_delimiter", task.answer("")).put("fewshot_delimiter", "\n\n");
         ArrayNode metrics = settings.putArray("metric_list");
         task.metrics().forEach(metric -> metrics.addObject()
@@ -190,6 +190,6 @@ final class LetterExamRun implements LikelihoodRun {
                 .put("aggregation", "mean")
                 .put("higher_is_better", true));
         settings.putObject("metadata").put("version", task.version());
-        return settings.set("first_prompt_ids", SampleLine.ids(first.ids()));
+        return settings.set("first_prompt_ids", SampleLine.ids(firstPrompt.ids()));
     }
 }

@@ -33,12 +33,12 @@ final class LetterPrompts {
     }
 
     private final LanguageModel model;
-    private final Tokenizer words;
-    private final TextGenerator chat;
+    private final Tokenizer tokenizer;
+    private final TextGenerator generator;
     private final LetterTask task;
     private final PromptMappers mappers;
     private final List<String> answers;
-    private final int longest;
+    private final int maxTokens;
     private final ChoicePrompt prompt;
     private List<int[]> letters = List.of();
 
@@ -47,30 +47,30 @@ final class LetterPrompts {
             LanguageModel model, LetterTask task, String subject, List<ChoiceItem> examples, PromptMappers mappers)
             throws IOException {
         this.model = model;
-        this.words = model.tokenizer();
-        this.chat = new TextGenerator(model);
+        this.tokenizer = model.tokenizer();
+        this.generator = new TextGenerator(model);
         this.task = task;
         this.mappers = mappers;
         this.answers = ChoiceItem.LETTERS.stream().map(task::answer).toList();
         // all tokens of an answer except the last also take up context
-        this.longest = model.spec().maxPositions() - words.encode(answers.get(0)).length + 1;
-        int frame = task.inChat() ? ids("").length : words.promptStart().length;
+        this.maxTokens = model.spec().maxPositions() - tokenizer.encode(answers.get(0)).length + 1;
+        int overheadTokens = task.inChat() ? ids("").length : tokenizer.promptStart().length;
         this.prompt = new ChoicePrompt(
-                task, subject, examples, longest - frame, text -> words.encode(mappers.map(text)).length);
+                task, subject, examples, maxTokens - overheadTokens, text -> tokenizer.encode(mappers.map(text)).length);
     }
 
     /** Builds a question's prompt and truncates it if necessary. */
     Asked of(ChoiceItem item) throws IOException {
-        Asked whole = asked(prompt.of(item), Cut.NONE);
-        if (whole.ids.length <= longest) {
-            return whole;
+        Asked untruncated = tokenize(prompt.of(item), Cut.NONE);
+        if (untruncated.ids.length <= maxTokens) {
+            return untruncated;
         }
-        int question = LeastCut.of(item.questionLength(), least -> fits(item.without(least)));
-        ChoiceItem rest = item.without(question);
-        int longestOption = item.longestOption();
-        int option =
-                fits(rest) ? 0 : LeastCut.of(longestOption, least -> fits(rest.withOptionsOf(longestOption - least)));
-        return asked(prompt.alone(rest.withOptionsOf(longestOption - option)), new Cut(question, option));
+        int questionCut = LeastCut.of(item.questionLength(), removed -> fits(item.dropQuestionPrefix(removed)));
+        ChoiceItem rest = item.dropQuestionPrefix(questionCut);
+        int longestOption = item.maxOptionLength();
+        int optionCut =
+                fits(rest) ? 0 : LeastCut.of(longestOption, removed -> fits(rest.truncateOptions(longestOption - removed)));
+        return tokenize(prompt.questionOnly(rest.truncateOptions(longestOption - optionCut)), new Cut(questionCut, optionCut));
     }
 
     /**
@@ -78,39 +78,39 @@ final class LetterPrompts {
      *     and row.
      */
     void check(ChoiceItem item) throws IOException {
-        ChoiceItem empty = item.without(item.questionLength()).withOptionsOf(0);
+        ChoiceItem empty = item.dropQuestionPrefix(item.questionLength()).truncateOptions(0);
         if (!fits(empty)) {
             throw new IOException(item.source() + ": without question and options the prompt has "
                     + ids(task.question(empty)).length + " tokens, but the model " + model.name() + " accepts at most "
-                    + longest + " because of its " + model.spec().maxPositionsKey()
+                    + maxTokens + " because of its " + model.spec().maxPositionsKey()
                     + "; use a model with a longer context");
         }
     }
 
     private boolean fits(ChoiceItem item) throws IOException {
-        return ids(task.question(item)).length <= longest;
+        return ids(task.question(item)).length <= maxTokens;
     }
 
     private int[] ids(String text) throws IOException {
-        String read = mappers.map(text);
-        return task.inChat() ? chat.prompt(WrittenAnswer.conversation(model, read)) : words.encodePrompt(read);
+        String mapped = mappers.map(text);
+        return task.inChat() ? generator.prompt(WrittenAnswer.conversation(model, mapped)) : tokenizer.encodePrompt(mapped);
     }
 
-    private Asked asked(ChoicePrompt.Fitted fitted, Cut cut) throws IOException {
-        String read = mappers.map(fitted.text());
+    private Asked tokenize(ChoicePrompt.Fitted fitted, Cut cut) throws IOException {
+        String mapped = mappers.map(fitted.text());
         if (task.style() == Style.LM_EVAL) {
-            ContextTokens tokens = ContextTokens.of(read, answers, words);
-            return new Asked(read, tokens.context(), tokens.continuations(), fitted, cut);
+            ContextTokens tokens = ContextTokens.of(mapped, answers, tokenizer);
+            return new Asked(mapped, tokens.context(), tokens.continuations(), fitted, cut);
         }
         if (letters.isEmpty()) {
             // computed once, because all prompts have the same ending
             letters = Arrays.stream(
                             task.inChat()
-                                    ? LetterTokens.inChat(ids(fitted.text()), words)
-                                    : LetterTokens.behind(read, words))
+                                    ? LetterTokens.inChat(ids(fitted.text()), tokenizer)
+                                    : LetterTokens.after(mapped, tokenizer))
                     .mapToObj(letter -> new int[] {letter})
                     .toList();
         }
-        return new Asked(read, ids(fitted.text()), letters, fitted, cut);
+        return new Asked(mapped, ids(fitted.text()), letters, fitted, cut);
     }
 }

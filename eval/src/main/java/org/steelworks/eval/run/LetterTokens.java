@@ -11,14 +11,14 @@ import org.steelworks.text.tokens.Tokenizer;
  * space at the start of a text. This class picks the token that continues the prompt.
  */
 final class LetterTokens {
-    private final Tokenizer words;
+    private final Tokenizer tokenizer;
     private final String prompt;
     private final int[] ids;
 
-    private LetterTokens(Tokenizer words, String prompt) {
-        this.words = words;
+    private LetterTokens(Tokenizer tokenizer, String prompt) {
+        this.tokenizer = tokenizer;
         this.prompt = prompt;
-        this.ids = words.encode(prompt);
+        this.ids = tokenizer.encode(prompt);
     }
 
     /**
@@ -27,8 +27,8 @@ final class LetterTokens {
      * @param prompt any of the task's prompts, which all have the same ending
      * @throws IOException if a letter is not a single token after the prompt
      */
-    static int[] behind(String prompt, Tokenizer words) throws IOException {
-        LetterTokens tokens = new LetterTokens(words, prompt);
+    static int[] after(String prompt, Tokenizer tokenizer) throws IOException {
+        LetterTokens tokens = new LetterTokens(tokenizer, prompt);
         int[] letters = new int[ChoiceItem.LETTERS.size()];
         for (int i = 0; i < letters.length; i++) {
             letters[i] = tokens.of(ChoiceItem.LETTERS.get(i));
@@ -40,33 +40,33 @@ final class LetterTokens {
      * Returns the letter tokens for a chat prompt. An answer starts on a new line. In the plain format it starts with a
      * space, which most tokenizers merge with the letter.
      */
-    static int[] inChat(int[] prompt, Tokenizer words) throws IOException {
-        if (TokenText.spacePrecedesAnswer(words, prompt)) {
+    static int[] inChat(int[] prompt, Tokenizer tokenizer) throws IOException {
+        if (TokenText.spacePrecedesAnswer(tokenizer, prompt)) {
             return ChoiceItem.LETTERS.stream()
-                    .map(letter -> words.encode(": " + letter))
+                    .map(letter -> tokenizer.encode(": " + letter))
                     .mapToInt(ids -> ids[ids.length - 1])
                     .toArray();
         }
-        return behind("\n", words);
+        return after("\n", tokenizer);
     }
 
     private int of(String letter) throws IOException {
-        int[] together = words.encode(prompt + letter);
-        if (together.length == ids.length + 1 && Arrays.mismatch(together, ids) == ids.length) {
-            return together[ids.length];
+        int[] combined = tokenizer.encode(prompt + letter);
+        if (combined.length == ids.length + 1 && Arrays.mismatch(combined, ids) == ids.length) {
+            return combined[ids.length];
         }
         // the tokenizer merges the letter with the prompt's last token, but that token is already fixed when the model
         // answers
-        String answered = words.decode(ids, false) + letter;
-        for (String before : new String[] {"", "\n"}) {
-            int[] other = words.encode(before + letter);
-            int[] all = Arrays.copyOf(ids, ids.length + 1);
-            all[ids.length] = other[other.length - 1];
-            if (words.decode(all, false).equals(answered)) {
-                return all[ids.length];
+        String expected = tokenizer.decode(ids, false) + letter;
+        for (String prefix : new String[] {"", "\n"}) {
+            int[] candidate = tokenizer.encode(prefix + letter);
+            int[] extended = Arrays.copyOf(ids, ids.length + 1);
+            extended[ids.length] = candidate[candidate.length - 1];
+            if (tokenizer.decode(extended, false).equals(expected)) {
+                return extended[ids.length];
             }
         }
-        throw new IOException(words + " has no token for the letter " + letter + " after '"
+        throw new IOException(tokenizer + " has no token for the letter " + letter + " after '"
                 + prompt.substring(prompt.lastIndexOf('\n') + 1)
                 + "'; multiple choice needs one token per letter: use another tokenizer, or another task");
     }

@@ -11,10 +11,10 @@ interface LikelihoodRun extends TaskRun {
     ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException;
 
     @Override
-    default void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done)
+    default void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
             throws IOException {
         // the answers of an earlier task may still hold the device's memory
         queue.finish();
-        done.accept(compute(sample, cancelled));
+        sink.accept(compute(sample, cancelled));
     }
 }

@@ -52,33 +52,33 @@ public final class OpenEvaluation {
     }
 
     /** The batch size of each task that generates several answers at once. */
-    public Map<String, Integer> batches() {
-        Map<String, Integer> batches = new LinkedHashMap<>();
+    public Map<String, Integer> batchSizes() {
+        Map<String, Integer> batchSizes = new LinkedHashMap<>();
         runs.forEach((name, run) -> {
             if (queue.rows() > 1 && !(run instanceof LikelihoodRun)) {
-                batches.put(name, queue.rows());
+                batchSizes.put(name, queue.rows());
             }
         });
-        return batches;
+        return batchSizes;
     }
 
     /**
-     * Computes the samples from {@code from} (inclusive) to {@code to} (exclusive). {@code each} receives their lines
+     * Computes the samples from {@code from} (inclusive) to {@code to} (exclusive). {@code consumer} receives their lines
      * and indices in order.
      */
-    public void compute(String task, long from, long to, ObjLongConsumer<ObjectNode> each) throws IOException {
-        Map<Long, ObjectNode> early = new HashMap<>();
+    public void compute(String task, long from, long to, ObjLongConsumer<ObjectNode> consumer) throws IOException {
+        Map<Long, ObjectNode> outOfOrder = new HashMap<>();
         AtomicLong next = new AtomicLong(from);
         for (long sample = from; sample < to; sample++) {
             long number = sample;
             runs.get(task).start(number, queue, () -> false, line -> {
-                early.put(number, line);
-                while (early.containsKey(next.get())) {
-                    long due = next.getAndIncrement();
-                    each.accept(early.remove(due), due);
+                outOfOrder.put(number, line);
+                while (outOfOrder.containsKey(next.get())) {
+                    long index = next.getAndIncrement();
+                    consumer.accept(outOfOrder.remove(index), index);
                 }
             });
-            queue.awaitRoom();
+            queue.awaitFreeRow();
         }
         queue.finish();
     }

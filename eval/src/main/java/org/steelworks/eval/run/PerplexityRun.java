@@ -105,23 +105,23 @@ final class PerplexityRun implements LikelihoodRun {
     private record Place(ShardSet.Member member, long block) {}
 
     private Place locate(long sample) {
-        long left = sample;
+        long remaining = sample;
         for (ShardSet.Member member : shards.members()) {
-            if (left < member.entry().blocks()) {
-                return new Place(member, left);
+            if (remaining < member.entry().blocks()) {
+                return new Place(member, remaining);
             }
-            left -= member.entry().blocks();
+            remaining -= member.entry().blocks();
         }
         throw new IllegalArgumentException("there are " + available + " blocks, no block " + sample);
     }
 
     private int[] block(long sample) throws IOException {
-        Place place = locate(sample);
+        Place location = locate(sample);
         int[] ids = new int[index.blockLength()];
-        place.member().shard().read(place.block(), ids, 0);
+        location.member().shard().read(location.block(), ids, 0);
         for (int i = 0; i < ids.length; i++) {
             if (ids[i] < 0 || ids[i] >= model.spec().vocabSize()) {
-                throw new InvalidShard(place.member().name() + ", block " + place.block() + ", token " + i + ": id "
+                throw new InvalidShard(location.member().name() + ", block " + location.block() + ", token " + i + ": id "
                         + ids[i] + " is not in the vocabulary of the model " + model.name() + ", whose vocab_size is "
                         + model.spec().vocabSize() + "; pack the text with the model's tokenizer");
             }
@@ -147,8 +147,8 @@ final class PerplexityRun implements LikelihoodRun {
         metrics.put("loss_stderr", mean.standardError());
         metrics.put("perplexity", StrictMath.exp(mean.mean()));
         metrics.put("loss_per_token", sum / targets);
-        Map<String, Boolean> better = Map.of(LOSS, false, "perplexity", false, "loss_per_token", false);
-        return new TaskScore(name(), name(), metrics, better, lines.size(), available, 0);
+        Map<String, Boolean> higherIsBetter = Map.of(LOSS, false, "perplexity", false, "loss_per_token", false);
+        return new TaskScore(name(), name(), metrics, higherIsBetter, lines.size(), available, 0);
     }
 
     @Override

@@ -31,7 +31,7 @@ public record PromptOptions(
         ExampleReward reward,
         Thinking thinking) {
     /** The defaults: CMMLU by letter likelihood, no chain of thought, all subjects. */
-    public static final PromptOptions USUAL = new PromptOptions(false, false, false);
+    public static final PromptOptions DEFAULT = new PromptOptions(false, false, false);
 
     public PromptOptions {
         if (chat && letters) {
@@ -56,22 +56,22 @@ public record PromptOptions(
     }
 
     /** Returns the benchmark's letter-likelihood task, or empty if it is evaluated in chat mode. */
-    Optional<LetterTask> byLetters(ChoiceExam exam) {
-        if (style == Style.ORIGINAL && !letters && (chat || exam != ChoiceExam.CMMLU)) {
+    Optional<LetterTask> byLetters(ChoiceExam benchmark) {
+        if (style == Style.ORIGINAL && !letters && (chat || benchmark != ChoiceExam.CMMLU)) {
             return Optional.empty();
         }
-        return Optional.of(LetterTask.of(exam, style)
+        return Optional.of(LetterTask.of(benchmark, style)
                 .orElseThrow(() ->
-                        new IllegalArgumentException(exam.key() + " is scored by letter probabilities in the style "
+                        new IllegalArgumentException(benchmark.key() + " is scored by letter probabilities in the style "
                                 + Style.LM_EVAL.key() + " only, otherwise in a chat")));
     }
 
     /** Returns the data that the benchmark's folder must contain. */
-    ExamFolder.Wanted wanted(ChoiceExam exam, int fewShot) {
-        String part = split.isEmpty() ? exam.split() : split;
-        boolean byLetters = byLetters(exam).isPresent();
+    ExamFolder.Wanted requirements(ChoiceExam benchmark, int fewShot) {
+        String splitName = split.isEmpty() ? benchmark.split() : split;
+        boolean byLetters = byLetters(benchmark).isPresent();
         // CMMLU's default mode accepts missing subjects, for compatibility
-        boolean lenient = exam == ChoiceExam.CMMLU && byLetters && style == Style.ORIGINAL;
-        return new ExamFolder.Wanted(part, byLetters ? fewShot : 0, partial || lenient);
+        boolean lenient = benchmark == ChoiceExam.CMMLU && byLetters && style == Style.ORIGINAL;
+        return new ExamFolder.Wanted(splitName, byLetters ? fewShot : 0, partial || lenient);
     }
 }

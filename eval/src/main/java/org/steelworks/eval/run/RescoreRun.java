@@ -35,12 +35,12 @@ public final class RescoreRun {
 
     private final ResultFiles files;
     private final Path results;
-    private final JsonNode old;
+    private final JsonNode previous;
 
     private RescoreRun(ResultFiles files) throws IOException {
         this.files = files;
         this.results = files.results();
-        this.old = files.read();
+        this.previous = files.read();
     }
 
     /**
@@ -58,13 +58,13 @@ public final class RescoreRun {
     }
 
     private ScoreReport score(Clock clock) throws IOException {
-        long began = clock.millis();
+        long startMillis = clock.millis();
         Map<String, List<ObjectNode>> samples = new LinkedHashMap<>();
         Map<String, ObjectNode> settings = new LinkedHashMap<>();
         List<TaskScore> scores = new ArrayList<>();
         Map<TaskScore, ExamPart> parts = new LinkedHashMap<>();
         List<String> notes = new ArrayList<>();
-        for (Map.Entry<String, JsonNode> task : old.path("configs").properties()) {
+        for (Map.Entry<String, JsonNode> task : previous.path("configs").properties()) {
             String name = task.getKey();
             Optional<ExamPart> part = part(name, task.getValue().path("split").asText());
             if (part.isEmpty() && !name.equals(Gsm8kRun.NAME) && !name.equals(HumanEvalRun.NAME)) {
@@ -75,29 +75,29 @@ public final class RescoreRun {
                 continue;
             }
             List<ObjectNode> lines = lines(name);
-            judge(name, part, lines);
+            grade(name, part, lines);
             TaskScore score = WrittenAnswer.score(
                     name,
-                    part.map(of -> "- " + of.subject()).orElse(name),
+                    part.map(subjectPart -> "- " + subjectPart.subject()).orElse(name),
                     lines,
-                    old.path("n-samples").path(name).path("original").asLong(),
-                    old.path("n-shot").path(name).asInt());
+                    previous.path("n-samples").path(name).path("original").asLong(),
+                    previous.path("n-shot").path(name).asInt());
             samples.put(name, lines);
             settings.put(name, task.getValue().deepCopy());
             scores.add(score);
-            part.ifPresent(of -> parts.put(score, of));
+            part.ifPresent(subjectPart -> parts.put(score, subjectPart));
         }
         if (scores.isEmpty()) {
             throw new InvalidTaskData(results
                     + ": holds no task with generated answers, so there is nothing to rescore; steel eval generates"
                     + " answers with --tasks ceval,mmlu,gsm8k,humaneval or --chat");
         }
-        return publish(clock, began, samples, settings, scores, ExamGroups.of(parts), notes);
+        return publish(clock, startMillis, samples, settings, scores, ExamGroups.of(parts), notes);
     }
 
     private ScoreReport publish(
             Clock clock,
-            long began,
+            long startMillis,
             Map<String, List<ObjectNode>> samples,
             Map<String, ObjectNode> settings,
             List<TaskScore> scores,
@@ -109,23 +109,23 @@ public final class RescoreRun {
         for (Map.Entry<String, List<ObjectNode>> task : samples.entrySet()) {
             written.add(writer.samples(task.getKey(), task.getValue()));
         }
-        double seconds = (clock.millis() - began) / 1000.0;
-        String model = old.path("model_name").asText();
-        ObjectNode json = new ResultsJson(model, Map.of(), began, seconds).of(scores, groups, settings);
-        json.set("config", old.path("config"));
+        double seconds = (clock.millis() - startMillis) / 1000.0;
+        String model = previous.path("model_name").asText();
+        ObjectNode json = new ResultsJson(model, Map.of(), startMillis, seconds).of(scores, groups, settings);
+        json.set("config", previous.path("config"));
         json.put("rescored_from", results.getFileName().toString());
         return new ScoreReport(model, scores, groups, writer.results(json), written, 0, notes, seconds);
     }
 
     /** Parses the benchmark and subject from a task name. */
     private static Optional<ExamPart> part(String task, String split) {
-        for (ChoiceExam exam : ChoiceExam.values()) {
-            String chat = exam.key() + "_chat";
-            String suffix = split.equals(exam.split()) ? "" : "_" + split;
+        for (ChoiceExam benchmark : ChoiceExam.values()) {
+            String chat = benchmark.key() + "_chat";
+            String suffix = split.equals(benchmark.split()) ? "" : "_" + split;
             for (String group : List.of(chat + REASONED + suffix, chat + REASONED, chat + suffix, chat)) {
                 if (task.startsWith(group + "_")) {
                     return Optional.of(
-                            new ExamPart(exam, Style.ORIGINAL, group, split, task.substring(group.length() + 1)));
+                            new ExamPart(benchmark, Style.ORIGINAL, group, split, task.substring(group.length() + 1)));
                 }
             }
         }
@@ -150,23 +150,23 @@ public final class RescoreRun {
         return lines;
     }
 
-    private static void judge(String task, Optional<ExamPart> part, List<ObjectNode> lines) throws IOException {
+    private static void grade(String task, Optional<ExamPart> part, List<ObjectNode> lines) throws IOException {
         if (task.equals(HumanEvalRun.NAME)) {
-            HumanEvalRun.judge(lines, PythonSandbox.open());
+            HumanEvalRun.grade(lines, PythonSandbox.open());
             return;
         }
         for (ObjectNode line : lines) {
             if (part.isPresent()) {
-                ExamPart of = part.get();
+                ExamPart subjectPart = part.get();
                 JsonNode doc = line.path("doc");
                 List<String> options = ChoiceItem.LETTERS.stream()
                         .map(letter -> doc.path(letter).asText())
                         .toList();
-                int right = ChoiceItem.LETTERS.indexOf(doc.path("Answer").asText());
-                ChoiceItem item = new ChoiceItem(task, doc.path("Question").asText(), options, right);
-                ChatExamRun.judge(line, item, of.exam(), of.group().contains(REASONED));
+                int correctIndex = ChoiceItem.LETTERS.indexOf(doc.path("Answer").asText());
+                ChoiceItem item = new ChoiceItem(task, doc.path("Question").asText(), options, correctIndex);
+                ChatExamRun.grade(line, item, subjectPart.benchmark(), subjectPart.group().contains(REASONED));
             } else {
-                Gsm8kRun.judge(line);
+                Gsm8kRun.grade(line);
             }
         }
     }

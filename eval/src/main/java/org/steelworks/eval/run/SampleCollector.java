@@ -38,7 +38,7 @@ final class SampleCollector {
                 samples.put(run, Arrays.asList(lines));
                 for (int sample = 0; sample < lines.length; sample++) {
                     start(run, sample, lines, queue);
-                    queue.awaitRoom();
+                    queue.awaitFreeRow();
                 }
             }
             queue.finish();

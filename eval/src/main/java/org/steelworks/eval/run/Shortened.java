@@ -38,7 +38,7 @@ record Shortened(long examples, long descriptions, long questions) {
     }
 
     /** Adds the counts to a task's settings. */
-    void describe(ObjectNode settings) {
+    void addTo(ObjectNode settings) {
         settings.put("samples_with_fewer_examples", examples);
         settings.put("samples_without_description", descriptions);
         settings.put("samples_cut", questions);

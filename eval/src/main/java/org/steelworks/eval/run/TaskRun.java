@@ -24,8 +24,8 @@ interface TaskRun extends AutoCloseable {
     /** A hash of the model's input for a sample. */
     String promptHash(long sample) throws IOException;
 
-    /** Starts a sample. {@code done} gets its line with the metrics, at the latest when the queue has finished. */
-    void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done) throws IOException;
+    /** Starts a sample. {@code sink} gets its line with the metrics, at the latest when the queue has finished. */
+    void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink) throws IOException;
 
     /** The score, given the lines of all samples in order. */
     TaskScore score(List<ObjectNode> samples);

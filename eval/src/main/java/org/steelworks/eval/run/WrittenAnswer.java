@@ -35,7 +35,7 @@ final class WrittenAnswer {
      * Prompts are truncated to leave the answer the context length divided by this number, or its token limit if that
      * is smaller.
      */
-    private static final int ROOM = 4;
+    private static final int ANSWER_SPACE_DIVISOR = 4;
 
     /**
      * A tokenized chat prompt.
@@ -59,33 +59,33 @@ final class WrittenAnswer {
 
     private final LanguageModel model;
     private final TextGenerator generator;
-    private final int tokens;
+    private final int maxAnswerTokens;
 
-    /** @param tokens the maximum number of answer tokens, excluding reasoning */
-    WrittenAnswer(LanguageModel model, int tokens) {
+    /** @param maxAnswerTokens the maximum number of answer tokens, excluding reasoning */
+    WrittenAnswer(LanguageModel model, int maxAnswerTokens) {
         this.model = model;
         this.generator = new TextGenerator(model);
-        this.tokens = tokens;
+        this.maxAnswerTokens = maxAnswerTokens;
     }
 
     /**
      * Builds and tokenizes a question's prompt.
      *
-     * @param core the question text, which is truncated at the start if it is too long
-     * @param asked converts the question text to the user message
+     * @param questionText the question text, which is truncated at the start if it is too long
+     * @param toUserMessage converts the question text to the user message
      */
-    Question question(String core, UnaryOperator<String> asked) throws IOException {
-        int longest = model.spec().maxPositions();
-        int most = longest - Math.min(tokens, longest / ROOM);
-        Question whole = question(core, 0, asked);
-        if (whole.ids.length <= most) {
-            return whole;
+    Question question(String questionText, UnaryOperator<String> toUserMessage) throws IOException {
+        int maxPositions = model.spec().maxPositions();
+        int maxPromptTokens = maxPositions - Math.min(maxAnswerTokens, maxPositions / ANSWER_SPACE_DIVISOR);
+        Question untruncated = question(questionText, 0, toUserMessage);
+        if (untruncated.ids.length <= maxPromptTokens) {
+            return untruncated;
         }
-        int characters = core.codePointCount(0, core.length());
+        int characters = questionText.codePointCount(0, questionText.length());
         Question cut = question(
-                core, LeastCut.of(characters, least -> question(core, least, asked).ids.length <= most), asked);
-        if (cut.ids.length > longest - 1) {
-            throw new IOException("the model " + model.name() + " accepts " + longest
+                questionText, LeastCut.of(characters, removed -> question(questionText, removed, toUserMessage).ids.length <= maxPromptTokens), toUserMessage);
+        if (cut.ids.length > maxPositions - 1) {
+            throw new IOException("the model " + model.name() + " accepts " + maxPositions
                     + " tokens because of its " + model.spec().maxPositionsKey()
                     + ", but the prompt without the question already has "
                     + cut.ids.length + ": use a model with a longer context");
@@ -93,8 +93,8 @@ final class WrittenAnswer {
         return cut;
     }
 
-    private Question question(String core, int cut, UnaryOperator<String> asked) throws IOException {
-        String text = asked.apply(core.substring(core.offsetByCodePoints(0, cut)));
+    private Question question(String questionText, int cut, UnaryOperator<String> toUserMessage) throws IOException {
+        String text = toUserMessage.apply(questionText.substring(questionText.offsetByCodePoints(0, cut)));
         return Question.of(model.chat(), conversation(model, text), cut);
     }
 
@@ -107,33 +107,33 @@ final class WrittenAnswer {
         return model.isFineTuned() ? List.of(user) : List.of(SYSTEM, user);
     }
 
-    /** Queues a question. {@code done} gets the line once the answer and its settings are in it. */
-    void write(Question question, ObjectNode line, GenerationQueue queue, SampleSink done) throws IOException {
+    /** Queues a question. {@code sink} gets the line once the answer and its settings are in it. */
+    void enqueue(Question question, ObjectNode line, GenerationQueue queue, SampleSink sink) throws IOException {
         // A KV cache may be allocated in advance, so room for reasoning is added only once reasoning has started.
-        generate(question, question.opensReasoning, line, queue, done);
+        generate(question, question.opensReasoning, line, queue, sink);
     }
 
-    private void generate(Question question, boolean reasons, ObjectNode line, GenerationQueue queue, SampleSink done)
+    private void generate(Question question, boolean allowReasoning, ObjectNode line, GenerationQueue queue, SampleSink sink)
             throws IOException {
-        Tokenizer words = model.tokenizer();
-        int reasoningTokens = reasons ? AnswerBudget.MAX_REASONING_TOKENS : 0;
+        Tokenizer tokenizer = model.tokenizer();
+        int reasoningTokens = allowReasoning ? AnswerBudget.MAX_REASONING_TOKENS : 0;
         Supplier<AnswerBudget> budgets =
-                () -> new AnswerBudget(words, question.opensReasoning, reasoningTokens, tokens);
+                () -> new AnswerBudget(tokenizer, question.opensReasoning, reasoningTokens, maxAnswerTokens);
         AnswerBudget budget = budgets.get();
         TextGenerator.Settings settings =
                 new TextGenerator.Settings(budget.total(), Sampling.GREEDY, generator.chatStops());
         queue.add(question.ids, settings, budgets::get, completion -> {
             completion.tokens().forEach(budget::onToken);
-            if (budget.hasReasoning() && !reasons) {
-                generate(question, true, line, queue, done);
+            if (budget.hasReasoning() && !allowReasoning) {
+                generate(question, true, line, queue, sink);
             } else {
-                describe(question, settings, completion.ids(), line);
-                done.accept(line);
+                putResponse(question, settings, completion.ids(), line);
+                sink.accept(line);
             }
         });
     }
 
-    private void describe(Question question, TextGenerator.Settings settings, int[] ids, ObjectNode line)
+    private void putResponse(Question question, TextGenerator.Settings settings, int[] ids, ObjectNode line)
             throws IOException {
         ObjectNode arguments = line.putObject("arguments").putObject("gen_args_0");
         arguments.put("arg_0", question.text);
@@ -155,17 +155,17 @@ final class WrittenAnswer {
      * @param rule the rule that extracted the answer
      * @param found whether an answer was extracted
      */
-    static void verdict(ObjectNode line, String answer, String rule, boolean found, boolean right) {
+    static void putVerdict(ObjectNode line, String answer, String rule, boolean found, boolean correct) {
         line.putArray("filtered_resps").add(answer);
         line.put("filter", "none");
         line.putArray("metrics").add(ACCURACY);
         line.put("prediction", answer).put("rule", rule);
         line.put(NO_ANSWER, found ? 0.0 : 1.0);
-        line.put(ACCURACY, right ? 1.0 : 0.0);
+        line.put(ACCURACY, correct ? 1.0 : 0.0);
     }
 
     /** Removes the accuracy from a line whose question has no public reference answer. */
-    static void withoutVerdict(ObjectNode line) {
+    static void removeVerdict(ObjectNode line) {
         line.remove(ACCURACY);
         line.putArray("metrics");
     }
@@ -186,7 +186,7 @@ final class WrittenAnswer {
         return metrics;
     }
 
-    /** Returns the generated text from a line filled in by {@link #write}. */
+    /** Returns the generated text from a line filled in by {@link #enqueue}. */
     static String response(ObjectNode line) {
         return line.path("resps").path(0).path(0).asText();
     }

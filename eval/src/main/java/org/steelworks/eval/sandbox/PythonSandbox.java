@@ -25,24 +25,24 @@ import org.steelworks.core.io.Resources;
  * adds restrictions from inside. A malicious program can fake its own verdict, but nothing more. Thread-safe.
  */
 public final class PythonSandbox {
-    private static final int SECONDS = 3;
-    private static final long MEMORY = 512L << 20;
-    private static final int THREADS = 64;
-    private static final int OPEN_FILES = 64;
-    private static final long DISK = 64L << 20;
+    private static final int TIMEOUT_SECONDS = 3;
+    private static final long MAX_MEMORY_BYTES = 512L << 20;
+    private static final int MAX_THREADS = 64;
+    private static final int MAX_OPEN_FILES = 64;
+    private static final long MAX_DISK_BYTES = 64L << 20;
     /** The output limit in bytes, which is larger than any verdict. */
-    private static final int ANSWER = 2000;
+    private static final int MAX_OUTPUT_BYTES = 2000;
     /**
      * The deadline for killing a program that ignores its timeout. It allows for Python's startup on a busy machine.
      */
-    private static final int LAST_SECONDS = 10;
+    private static final int KILL_SECONDS = 10;
 
-    private static final int AT_ONCE = Math.min(4, Runtime.getRuntime().availableProcessors());
+    private static final int PARALLELISM = Math.min(4, Runtime.getRuntime().availableProcessors());
     private static final String NOBODY = "65534";
     private static final Path PYTHON = Path.of("/usr/bin/python3");
 
     /** A program that fails if any part of the isolation is missing. */
-    private static final String TRIAL =
+    private static final String ISOLATION_CHECK =
             """
             import os, socket
             assert os.getuid() == 65534, "it runs as user %d" % os.getuid()
@@ -84,9 +84,9 @@ public final class PythonSandbox {
         PythonSandbox sandbox = new PythonSandbox(command(bubblewrap));
         Verdict verdict;
         try {
-            verdict = sandbox.run(TRIAL);
+            verdict = sandbox.run(ISOLATION_CHECK);
         } catch (IOException e) {
-            throw new IOException(e.getMessage() + "; " + SandboxAdvice.after(String.valueOf(e.getMessage())), e);
+            throw new IOException(e.getMessage() + "; " + SandboxAdvice.forFailure(String.valueOf(e.getMessage())), e);
         }
         if (!verdict.passed()) {
             throw new IOException(
@@ -102,24 +102,24 @@ public final class PythonSandbox {
     }
 
     private static List<String> command(Path bubblewrap) throws IOException {
-        List<String> words = new ArrayList<>();
+        List<String> arguments = new ArrayList<>();
         boolean root = Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0);
-        if (root && isUser(NOBODY, Files.readAllLines(Path.of("/proc/self/uid_map")))) {
+        if (root && isUidMapped(NOBODY, Files.readAllLines(Path.of("/proc/self/uid_map")))) {
             // drop root, so that an escaped program owns nothing, and because the kernel does not limit root's threads
-            words.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
+            arguments.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
         }
-        words.add(bubblewrap.toString());
-        words.addAll(List.of("--unshare-all", "--unshare-user", "--uid", NOBODY, "--gid", NOBODY));
-        words.addAll(List.of("--die-with-parent", "--new-session", "--clearenv"));
+        arguments.add(bubblewrap.toString());
+        arguments.addAll(List.of("--unshare-all", "--unshare-user", "--uid", NOBODY, "--gid", NOBODY));
+        arguments.addAll(List.of("--die-with-parent", "--new-session", "--clearenv"));
         // a fixed hash seed makes the order of string sets, and therefore the verdicts, reproducible
-        words.addAll(List.of("--setenv", "PYTHONHASHSEED", "0", "--setenv", "LC_ALL", "C.UTF-8"));
+        arguments.addAll(List.of("--setenv", "PYTHONHASHSEED", "0", "--setenv", "LC_ALL", "C.UTF-8"));
         for (String libraries : List.of("/usr/lib", "/usr/lib64", "/lib", "/lib64")) {
-            words.addAll(List.of("--ro-bind-try", libraries, libraries));
+            arguments.addAll(List.of("--ro-bind-try", libraries, libraries));
         }
-        words.addAll(
+        arguments.addAll(
                 List.of("--ro-bind", PYTHON.toString(), PYTHON.toString(), "--dev-bind", "/dev/null", "/dev/null"));
-        words.addAll(List.of("--size", Long.toString(DISK), "--tmpfs", "/tmp", "--chdir", "/tmp", "--remount-ro", "/"));
-        words.addAll(List.of(
+        arguments.addAll(List.of("--size", Long.toString(MAX_DISK_BYTES), "--tmpfs", "/tmp", "--chdir", "/tmp", "--remount-ro", "/"));
+        arguments.addAll(List.of(
                 "--",
                 PYTHON.toString(),
                 "-S",
@@ -127,16 +127,16 @@ public final class PythonSandbox {
                 "-B",
                 "-c",
                 Resources.text(PythonSandbox.class, "/eval/run_program.py")));
-        for (long limit : new long[] {SECONDS, MEMORY, THREADS, OPEN_FILES}) {
-            words.add(Long.toString(limit));
+        for (long limit : new long[] {TIMEOUT_SECONDS, MAX_MEMORY_BYTES, MAX_THREADS, MAX_OPEN_FILES}) {
+            arguments.add(Long.toString(limit));
         }
-        return List.copyOf(words);
+        return List.copyOf(arguments);
     }
 
     /** Whether the uid map contains this user id. A rootless container may map only root. */
-    static boolean isUser(String number, List<String> map) {
-        long user = Long.parseLong(number);
-        return map.stream()
+    static boolean isUidMapped(String uid, List<String> uidMap) {
+        long user = Long.parseLong(uid);
+        return uidMap.stream()
                 .map(line -> line.strip().split("\\s+"))
                 .anyMatch(range ->
                         user >= Long.parseLong(range[0]) && user - Long.parseLong(range[0]) < Long.parseLong(range[2]));
@@ -144,15 +144,15 @@ public final class PythonSandbox {
 
     /** Runs programs, a few at a time. @return their verdicts in the same order */
     public List<Verdict> run(List<String> programs) throws IOException {
-        ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE);
+        ExecutorService threads = Executors.newFixedThreadPool(PARALLELISM);
         try {
             List<Future<Verdict>> running = new ArrayList<>();
             for (String program : programs) {
                 running.add(threads.submit(() -> run(program)));
             }
             List<Verdict> verdicts = new ArrayList<>();
-            for (Future<Verdict> one : running) {
-                verdicts.add(one.get());
+            for (Future<Verdict> future : running) {
+                verdicts.add(future.get());
             }
             return verdicts;
         } catch (ExecutionException e) {
@@ -173,8 +173,8 @@ public final class PythonSandbox {
     public Verdict run(String program) throws IOException {
         Process process =
                 new ProcessBuilder(command).directory(Path.of("/").toFile()).start();
-        ProcessHandle cage = process.toHandle();
-        CompletableFuture.delayedExecutor(LAST_SECONDS, TimeUnit.SECONDS).execute(cage::destroyForcibly);
+        ProcessHandle handle = process.toHandle();
+        CompletableFuture.delayedExecutor(KILL_SECONDS, TimeUnit.SECONDS).execute(handle::destroyForcibly);
         try (OutputStream in = process.getOutputStream()) {
             in.write(program.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
@@ -182,20 +182,20 @@ public final class PythonSandbox {
         }
         try (InputStream out = process.getInputStream();
                 InputStream err = process.getErrorStream()) {
-            byte[] answer = out.readNBytes(ANSWER);
-            if (answer.length == ANSWER) {
-                cage.destroyForcibly();
+            byte[] output = out.readNBytes(MAX_OUTPUT_BYTES);
+            if (output.length == MAX_OUTPUT_BYTES) {
+                handle.destroyForcibly();
                 return new Verdict("failed: it wrote where only its verdict belongs");
             }
             // the program cannot write to this stream, so any text comes from the sandbox setup
-            String trouble = new String(err.readNBytes(ANSWER), StandardCharsets.UTF_8).strip();
-            if (!trouble.isEmpty()) {
-                throw new IOException("the sandbox for generated programs cannot be created: " + trouble);
+            String errorOutput = new String(err.readNBytes(MAX_OUTPUT_BYTES), StandardCharsets.UTF_8).strip();
+            if (!errorOutput.isEmpty()) {
+                throw new IOException("the sandbox for generated programs cannot be created: " + errorOutput);
             }
             return new Verdict(
-                    answer.length == 0
+                    output.length == 0
                             ? "failed: it ended without a result"
-                            : new String(answer, StandardCharsets.UTF_8));
+                            : new String(output, StandardCharsets.UTF_8));
         }
     }
 }

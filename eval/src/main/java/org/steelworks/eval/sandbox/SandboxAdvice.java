@@ -20,19 +20,19 @@ final class SandboxAdvice {
     private SandboxAdvice() {}
 
     /** Returns advice for bubblewrap's error output. */
-    static String after(String failure) {
+    static String forFailure(String failure) {
         // --size, the newest option that the sandbox uses, was added in 0.7.0
         return failure.contains("Unknown option")
                 ? "bubblewrap 0.7.0 or newer is needed: check  bwrap --version  and put a newer one on the PATH"
-                : here();
+                : forKernelSettings();
     }
 
-    private static String here() {
-        return here(Path.of("/proc/sys"));
+    private static String forKernelSettings() {
+        return forKernelSettings(Path.of("/proc/sys"));
     }
 
     /** @param kernel the sysctl folder, normally {@code /proc/sys} */
-    static String here(Path kernel) {
+    static String forKernelSettings(Path kernel) {
         return SETTINGS.stream()
                 .filter(setting ->
                         value(kernel.resolve(setting.name.replace('.', '/'))).equals(Integer.toString(setting.forbids)))

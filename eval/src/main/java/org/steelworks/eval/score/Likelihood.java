@@ -16,27 +16,27 @@ public record Likelihood(double logProb, boolean greedy, float logit) {
     /**
      * Extends the continuation by one token.
      *
-     * @param vocabulary the logits at that position
+     * @param logits the logits at that position
      */
-    public Likelihood then(float[] vocabulary, int token) {
-        float largest = Float.NEGATIVE_INFINITY;
-        for (float logit : vocabulary) {
-            largest = Math.max(largest, logit);
+    public Likelihood append(float[] logits, int token) {
+        float max = Float.NEGATIVE_INFINITY;
+        for (float logit : logits) {
+            max = Math.max(max, logit);
         }
         double sum = 0;
-        for (float logit : vocabulary) {
-            sum += StrictMath.exp((double) logit - largest);
+        for (float logit : logits) {
+            sum += StrictMath.exp((double) logit - max);
         }
-        float logit = vocabulary[token];
-        return new Likelihood(logProb + logit - (largest + StrictMath.log(sum)), greedy && logit == largest, logit);
+        float logit = logits[token];
+        return new Likelihood(logProb + logit - (max + StrictMath.log(sum)), greedy && logit == max, logit);
     }
 
     /** Extends the continuation by one token, using a precomputed log-sum-exp of the logits. */
-    public Likelihood then(float[] vocabulary, int token, double logSumExp) {
-        float logit = vocabulary[token];
+    public Likelihood append(float[] logits, int token, double logSumExp) {
+        float logit = logits[token];
         boolean mostLikely = greedy;
-        for (int i = 0; mostLikely && i < vocabulary.length; i++) {
-            mostLikely = vocabulary[i] <= logit;
+        for (int i = 0; mostLikely && i < logits.length; i++) {
+            mostLikely = logits[i] <= logit;
         }
         return new Likelihood(logProb + logit - logSumExp, mostLikely, logit);
     }

@@ -44,9 +44,9 @@ final class BenchmarkRows {
                 file.forEach(line -> {
                     JsonRow row = JsonRow.of(line, ReadingRules.CORRECTED);
                     if (row.object() == null) {
-                        throw new InvalidTaskData(file.place(line.number()) + ": " + row.problem());
+                        throw new InvalidTaskData(file.location(line.number()) + ": " + row.problem());
                     }
-                    rows.add(new Row(file.place(line.number()), row.object()));
+                    rows.add(new Row(file.location(line.number()), row.object()));
                 });
                 file.notes().forEach(note -> notes.addPart(path, note));
             } catch (DamagedInput e) {
@@ -61,17 +61,17 @@ final class BenchmarkRows {
      * list if neither exists.
      */
     static List<Path> find(Path published, String config, String split, PassedOver notes) throws IOException {
-        List<Path> files = plainOrPacked(published);
+        List<Path> files = plainOrGzipped(published);
         return files.isEmpty() ? ofSplit(published.resolveSibling(""), config, split, notes) : files;
     }
 
     /** Like {@link #find}, but does not search the hub's subfolders. */
-    static List<Path> findHere(Path published, String split, PassedOver notes) throws IOException {
-        List<Path> files = plainOrPacked(published);
+    static List<Path> findInFolder(Path published, String split, PassedOver notes) throws IOException {
+        List<Path> files = plainOrGzipped(published);
         return files.isEmpty() ? ofSplit(published.resolveSibling(""), split, notes) : files;
     }
 
-    private static List<Path> plainOrPacked(Path file) {
+    private static List<Path> plainOrGzipped(Path file) {
         return Stream.of(file, file.resolveSibling(file.getFileName() + ".gz"))
                 .filter(Files::isRegularFile)
                 .limit(1)
@@ -96,26 +96,26 @@ final class BenchmarkRows {
                             : relative.getNameCount() == 2 && names.contains(first);
                 })
                 .toList();
-        List<Path> taken = new ArrayList<>();
+        List<Path> selected = new ArrayList<>();
         for (Path file : found) {
-            if (series(file).equals(series(found.get(0)))) {
-                taken.add(file);
+            if (shardPattern(file).equals(shardPattern(found.get(0)))) {
+                selected.add(file);
             } else {
                 notes.add(file, "its split is read from another file");
             }
         }
-        return taken;
+        return selected;
     }
 
     /** Returns the path without hashes and numbers, which is equal for all shards of one table. */
-    private static String series(Path file) {
+    private static String shardPattern(Path file) {
         return file.toString().replaceAll("-[0-9a-f]{16}\\b", "").replaceAll("[0-9]+", "");
     }
 
     /** The split in the subfolder that the hub uses for this data set, or in {@code data}, or in the folder itself. */
     static List<Path> ofSplit(Path folder, String config, String split, PassedOver notes) throws IOException {
-        for (Path place : List.of(folder.resolve(config), folder.resolve("data"), folder)) {
-            List<Path> files = ofSplit(place, split, notes);
+        for (Path candidate : List.of(folder.resolve(config), folder.resolve("data"), folder)) {
+            List<Path> files = ofSplit(candidate, split, notes);
             if (!files.isEmpty()) {
                 return files;
             }
@@ -131,7 +131,7 @@ final class BenchmarkRows {
     }
 
     /** Returns the full extension, such as {@code .csv.gz}. */
-    static String ending(Path file) {
+    static String extension(Path file) {
         String name = file.getFileName().toString();
         return name.substring(name.replaceFirst("(?i)\\.[a-z]+(\\.tar)?(\\.(gz|zst|bz2|xz|zip))?\\z", "")
                 .length());

@@ -27,11 +27,11 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
      */
     public static ClozeFiles read(ClozeBenchmark benchmark, Path folder, String split, int fewShot, PassedOver notes)
             throws IOException {
-        String part = split.isEmpty() ? benchmark.split() : split.replaceFirst("^(dev|valid|validation)$", "val");
-        if (!List.of("val", "test").contains(part)) {
+        String splitName = split.isEmpty() ? benchmark.split() : split.replaceFirst("^(dev|valid|validation)$", "val");
+        if (!List.of("val", "test").contains(splitName)) {
             throw new InvalidTaskData(benchmark.key() + " cannot score the split '" + split + "'; use val or test");
         }
-        List<Path> files = files(benchmark, folder, part, notes);
+        List<Path> files = files(benchmark, folder, splitName, notes);
         List<ClozeQuestion> pool = List.of();
         if (fewShot > 0) {
             List<Path> train = files(benchmark, folder, ClozeBenchmark.TRAIN, notes);
@@ -42,16 +42,16 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
                         + fewShot + "; use --few-shot " + (distinct - 1) + " or less");
             }
         }
-        return new ClozeFiles(files.get(0), part, questions(benchmark, files, notes), pool);
+        return new ClozeFiles(files.get(0), splitName, questions(benchmark, files, notes), pool);
     }
 
     private static List<Path> files(ClozeBenchmark benchmark, Path folder, String split, PassedOver notes)
             throws IOException {
         String published = published(benchmark, split);
-        for (Path place : places(benchmark, folder)) {
-            List<Path> files = BenchmarkRows.findHere(place.resolve(published), split, notes);
+        for (Path candidate : candidateFolders(benchmark, folder)) {
+            List<Path> files = BenchmarkRows.findInFolder(candidate.resolve(published), split, notes);
             if (files.isEmpty() && split.equals("val")) {
-                files = BenchmarkRows.ofSplit(place, "dev", notes);
+                files = BenchmarkRows.ofSplit(candidate, "dev", notes);
             }
             if (!files.isEmpty() && !isOtherArc(benchmark, files.get(0))) {
                 return files;
@@ -84,7 +84,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
     }
 
     /** The folders that unpacking an archive or cloning a repository makes, the most specific first. */
-    private static List<Path> places(ClozeBenchmark benchmark, Path folder) {
+    private static List<Path> candidateFolders(ClozeBenchmark benchmark, Path folder) {
         List<String> outer =
                 switch (benchmark) {
                     case HELLASWAG -> List.of("");
@@ -133,7 +133,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
     private static List<String> labels(Path questions, int count) throws IOException {
         String name = questions.getFileName().toString();
         Path file = questions.resolveSibling(name.substring(
-                        0, name.length() - BenchmarkRows.ending(questions).length()) + "-labels.lst");
+                        0, name.length() - BenchmarkRows.extension(questions).length()) + "-labels.lst");
         if (!Files.isRegularFile(file)) {
             return List.of();
         }

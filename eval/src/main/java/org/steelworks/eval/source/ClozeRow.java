@@ -138,8 +138,8 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
         return value;
     }
 
-    private InvalidTaskData invalid(String why) {
-        return new InvalidTaskData(row.where() + ": is not a question of " + benchmark.key() + ", because " + why
+    private InvalidTaskData invalid(String reason) {
+        return new InvalidTaskData(row.where() + ": is not a question of " + benchmark.key() + ", because " + reason
                 + "; fix the row, or download the data set again");
     }
 }

@@ -96,44 +96,44 @@ record ExamColumns(
     }
 
     static ExamColumns of(BenchmarkRows.Row row) throws InvalidTaskData {
-        Map<String, String> left = new LinkedHashMap<>();
+        Map<String, String> remaining = new LinkedHashMap<>();
         for (Map.Entry<String, JsonNode> field : row.fields().properties()) {
-            String plain = PlainKeys.plain(field.getKey());
+            String plain = PlainKeys.normalize(field.getKey());
             String repeated = plain.replaceFirst("_\\(column_[0-9]+\\)$", "");
-            if (left.containsKey(repeated)
+            if (remaining.containsKey(repeated)
                     && (hasRole(repeated) || OPTION.matcher(repeated).matches())) {
                 throw new InvalidTaskData(
-                        row.where() + ": two columns are named " + left.get(repeated) + "; rename one");
+                        row.where() + ": two columns are named " + remaining.get(repeated) + "; rename one");
             }
-            left.put(plain, field.getKey());
+            remaining.put(plain, field.getKey());
         }
-        List<String> order = left.keySet().stream()
+        List<String> order = remaining.keySet().stream()
                 .filter(name -> !METADATA.matcher(name).matches())
                 .toList();
-        String question = take(left, QUESTIONS);
-        String answer = take(left, ANSWERS);
+        String question = take(remaining, QUESTIONS);
+        String answer = take(remaining, ANSWERS);
         // A "text" that repeats the question is a formatted copy of the row, and may show the answer.
-        String copy = question != null && repeats(row, left.get("text"), question) ? left.remove("text") : null;
+        String copy = question != null && repeats(row, remaining.get("text"), question) ? remaining.remove("text") : null;
         List<String> passages = new ArrayList<>();
-        for (String passage = take(left, PASSAGES); passage != null; passage = take(left, PASSAGES)) {
+        for (String passage = take(remaining, PASSAGES); passage != null; passage = take(remaining, PASSAGES)) {
             passages.add(passage);
         }
-        String list = take(left, LISTS);
+        String list = take(remaining, LISTS);
         SortedMap<Integer, String> options = new TreeMap<>();
-        boolean countsFromOne = list == null && takeOptions(row, left, options);
+        boolean countsFromOne = list == null && takeOptions(row, remaining, options);
         List<String> between = order.stream()
-                .dropWhile(name -> question == null || !name.equals(PlainKeys.plain(question)))
-                .takeWhile(name -> answer == null || !name.equals(PlainKeys.plain(answer)))
-                .filter(left::containsKey)
+                .dropWhile(name -> question == null || !name.equals(PlainKeys.normalize(question)))
+                .takeWhile(name -> answer == null || !name.equals(PlainKeys.normalize(answer)))
+                .filter(remaining::containsKey)
                 .toList();
         if (list == null && options.isEmpty() && between.size() == 4) {
             // Exactly four columns without a role follow the question, up to the answer.
-            between.forEach(name -> options.put(options.size(), left.remove(name)));
+            between.forEach(name -> options.put(options.size(), remaining.remove(name)));
         }
         if (copy != null) {
-            left.put("text", copy);
+            remaining.put("text", copy);
         }
-        return new ExamColumns(question, passages, list, options, countsFromOne, answer, List.copyOf(left.values()));
+        return new ExamColumns(question, passages, list, options, countsFromOne, answer, List.copyOf(remaining.values()));
     }
 
     private static boolean repeats(BenchmarkRows.Row row, String column, String question) {
@@ -148,35 +148,35 @@ record ExamColumns(
         return QUESTIONS.contains(name) || ANSWERS.contains(name) || PASSAGES.contains(name) || LISTS.contains(name);
     }
 
-    private static String take(Map<String, String> left, List<String> names) {
+    private static String take(Map<String, String> remaining, List<String> names) {
         return names.stream()
-                .filter(left::containsKey)
+                .filter(remaining::containsKey)
                 .findFirst()
-                .map(left::remove)
+                .map(remaining::remove)
                 .orElse(null);
     }
 
     /** Moves the option columns into {@code options} and returns whether their names are numbered from 1. */
-    private static boolean takeOptions(BenchmarkRows.Row row, Map<String, String> left, Map<Integer, String> options)
+    private static boolean takeOptions(BenchmarkRows.Row row, Map<String, String> remaining, Map<Integer, String> options)
             throws InvalidTaskData {
-        Map<String, String> marks = new LinkedHashMap<>();
-        for (String name : left.keySet()) {
+        Map<String, String> labels = new LinkedHashMap<>();
+        for (String name : remaining.keySet()) {
             Matcher option = OPTION.matcher(name);
             if (option.matches()) {
-                marks.put(name, option.group(option.group(1) == null ? 2 : 1));
+                labels.put(name, option.group(option.group(1) == null ? 2 : 1));
             }
         }
-        if (marks.isEmpty()) {
-            left.keySet().stream().filter(name -> name.matches("[0-9]")).forEach(name -> marks.put(name, name));
+        if (labels.isEmpty()) {
+            remaining.keySet().stream().filter(name -> name.matches("[0-9]")).forEach(name -> labels.put(name, name));
         }
-        int first = marks.containsValue("0") ? 0 : 1;
+        int first = labels.containsValue("0") ? 0 : 1;
         boolean numbered = false;
-        for (Map.Entry<String, String> mark : marks.entrySet()) {
-            numbered = Character.isDigit(mark.getValue().charAt(0));
+        for (Map.Entry<String, String> label : labels.entrySet()) {
+            numbered = Character.isDigit(label.getValue().charAt(0));
             int index = numbered
-                    ? Integer.parseInt(mark.getValue()) - first
-                    : mark.getValue().charAt(0) - 'a';
-            String name = left.remove(mark.getKey());
+                    ? Integer.parseInt(label.getValue()) - first
+                    : label.getValue().charAt(0) - 'a';
+            String name = remaining.remove(label.getKey());
             String other = options.put(index, name);
             if (other != null) {
                 throw new InvalidTaskData(

@@ -27,16 +27,16 @@ final class ExamFile {
     private static final Pattern LETTER = Pattern.compile("\\(?([a-z])[.)]?");
     private static final Pattern NUMBER = Pattern.compile("([0-9])(\\.0)?");
 
-    private final boolean secret;
+    private final boolean answersOptional;
     private final PassedOver notes;
     private final Set<String> reported = new HashSet<>();
 
     /**
-     * @param secret whether a subject may have no reference answers at all
+     * @param answersOptional whether a subject may have no reference answers at all
      * @param notes receives one note for each unused column that contains text
      */
-    ExamFile(boolean secret, PassedOver notes) {
-        this.secret = secret;
+    ExamFile(boolean answersOptional, PassedOver notes) {
+        this.answersOptional = answersOptional;
         this.notes = notes;
     }
 
@@ -58,8 +58,8 @@ final class ExamFile {
         int firstNumber = firstNumber(rows, columns);
         Map<String, List<ChoiceItem>> subjects = new TreeMap<>();
         for (Row row : rows) {
-            String named = byColumn ? row.text("subject").strip().replaceAll("[^\\p{L}\\p{N}_-]+", "_") : "";
-            subjects.computeIfAbsent(named.isEmpty() ? subject : named, key -> new ArrayList<>())
+            String rowSubject = byColumn ? row.text("subject").strip().replaceAll("[^\\p{L}\\p{N}_-]+", "_") : "";
+            subjects.computeIfAbsent(rowSubject.isEmpty() ? subject : rowSubject, key -> new ArrayList<>())
                     .add(item(row, columns.get(row), firstNumber));
             reportUnused(files.get(0), row, columns.get(row));
         }
@@ -70,9 +70,9 @@ final class ExamFile {
     }
 
     private void checkAnswered(List<ChoiceItem> items) throws InvalidTaskData {
-        boolean none = items.stream().noneMatch(ChoiceItem::answered);
+        boolean noneAnswered = items.stream().noneMatch(ChoiceItem::hasAnswer);
         for (ChoiceItem item : items) {
-            if (!item.answered() && !(secret && none)) {
+            if (!item.hasAnswer() && !(answersOptional && noneAnswered)) {
                 throw new InvalidTaskData(
                         item.source() + ": has no answer, it must be A, B, C or D (or 0 to 3) in the column answer");
             }
@@ -87,7 +87,7 @@ final class ExamFile {
         Map<String, Row> numbers = new LinkedHashMap<>();
         for (Row row : rows) {
             Matcher number =
-                    NUMBER.matcher(PlainKeys.plain(text(row, columns.get(row).answer())));
+                    NUMBER.matcher(PlainKeys.normalize(text(row, columns.get(row).answer())));
             if (columns.get(row).countsFromOne() && number.matches()) {
                 numbers.putIfAbsent(number.group(1), row);
             }
@@ -110,7 +110,7 @@ final class ExamFile {
                     ? noColumn(row, "the question")
                     : new InvalidTaskData(row.where() + ": the question is empty; fill it in, or remove the row");
         }
-        List<String> options = columns.list() == null ? separate(row, columns) : listed(row, columns.list());
+        List<String> options = columns.list() == null ? optionsFromColumns(row, columns) : optionsFromList(row, columns.list());
         while (options.size() > OPTIONS && options.get(options.size() - 1).isBlank()) {
             options.remove(options.size() - 1);
         }
@@ -125,18 +125,18 @@ final class ExamFile {
                         + " is empty; fill it in, or remove the row");
             }
         }
-        StringBuilder asked = new StringBuilder();
+        StringBuilder passages = new StringBuilder();
         for (String name : columns.passages()) {
             String passage = text(row, name);
-            asked.append(passage.isBlank() ? "" : passage + "\n");
+            passages.append(passage.isBlank() ? "" : passage + "\n");
         }
-        return new ChoiceItem(row.where(), asked + question, options, answer(row, columns, options, firstNumber));
+        return new ChoiceItem(row.where(), passages + question, options, answer(row, columns, options, firstNumber));
     }
 
-    private static List<String> separate(Row row, ExamColumns columns) throws InvalidTaskData {
+    private static List<String> optionsFromColumns(Row row, ExamColumns columns) throws InvalidTaskData {
         for (int i = 0; i < OPTIONS; i++) {
             if (!columns.options().containsKey(i)) {
-                throw noColumn(row, "option " + ChoiceItem.LETTERS.get(missing(columns, i)));
+                throw noColumn(row, "option " + ChoiceItem.LETTERS.get(missingOption(columns, i)));
             }
         }
         List<String> options = new ArrayList<>();
@@ -149,7 +149,7 @@ final class ExamFile {
     /**
      * Returns the option to report as missing. Up to three unrecognized columns are assumed to be the first options.
      */
-    private static int missing(ExamColumns columns, int first) {
+    private static int missingOption(ExamColumns columns, int first) {
         return columns.options().isEmpty() && columns.unused().size() < OPTIONS
                 ? columns.unused().size()
                 : first;
@@ -159,7 +159,7 @@ final class ExamFile {
      * Reads the options from a list of texts, a map from letters to texts, or ARC's {@code {"text": […], "label":
      * […]}}.
      */
-    private static List<String> listed(Row row, String name) throws InvalidTaskData {
+    private static List<String> optionsFromList(Row row, String name) throws InvalidTaskData {
         JsonNode list = parsed(row, name);
         List<JsonNode> values = new ArrayList<>();
         if (list.isArray() || list.path("text").isArray()) {
@@ -195,8 +195,8 @@ final class ExamFile {
     /** Parses the answer, which is a letter, a number, or the text of exactly one option. */
     private static int answer(Row row, ExamColumns columns, List<String> options, int firstNumber)
             throws InvalidTaskData {
-        String given = text(row, columns.answer());
-        String plain = PlainKeys.plain(given);
+        String rawAnswer = text(row, columns.answer());
+        String plain = PlainKeys.normalize(rawAnswer);
         if (plain.isEmpty()) {
             return ChoiceItem.UNKNOWN;
         }
@@ -204,11 +204,11 @@ final class ExamFile {
         Matcher number = NUMBER.matcher(plain);
         List<String> texts = options.stream().map(String::strip).toList();
         int index =
-                texts.indexOf(given.strip()) == texts.lastIndexOf(given.strip()) ? texts.indexOf(given.strip()) : -1;
+                texts.indexOf(rawAnswer.strip()) == texts.lastIndexOf(rawAnswer.strip()) ? texts.indexOf(rawAnswer.strip()) : -1;
         List<String> labels = new ArrayList<>();
         if (columns.list() != null) {
             // ARC labels the options of some questions 1 to 4.
-            parsed(row, columns.list()).path("label").forEach(label -> labels.add(PlainKeys.plain(label.asText())));
+            parsed(row, columns.list()).path("label").forEach(label -> labels.add(PlainKeys.normalize(label.asText())));
         }
         if (labels.contains(plain)) {
             index = labels.indexOf(plain);
@@ -222,7 +222,7 @@ final class ExamFile {
         }
         if (index < 0 || index >= OPTIONS) {
             throw new InvalidTaskData(
-                    row.where() + ": the answer is '" + given + "', it must be A, B, C or D (or 0 to 3)");
+                    row.where() + ": the answer is '" + rawAnswer + "', it must be A, B, C or D (or 0 to 3)");
         }
         return index;
     }

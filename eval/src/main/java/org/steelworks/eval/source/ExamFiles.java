@@ -28,20 +28,20 @@ import org.steelworks.eval.task.EvalTask;
  * @param byColumn whether it is the last layout. The only key then names the rows that have no subject
  */
 record ExamFiles(Map<String, List<Path>> subjects, boolean byColumn) {
-    static final String EXAMPLES = "dev";
+    static final String FEW_SHOT_SPLIT = "dev";
 
-    private static final List<String> SPLITS = List.of(EXAMPLES, "val", "test");
+    private static final List<String> SPLITS = List.of(FEW_SHOT_SPLIT, "val", "test");
     /** Folders that hold several subjects. */
     private static final List<String> COMBINED = List.of("all", "data", "default");
     /** Preferred in this order if a subject has several files. */
-    private static final List<String> ENDINGS = List.of(".csv", ".csv.gz", ".jsonl", ".jsonl.gz", ".tsv", ".tsv.gz");
+    private static final List<String> EXTENSIONS = List.of(".csv", ".csv.gz", ".jsonl", ".jsonl.gz", ".tsv", ".tsv.gz");
 
     private static final Pattern SHARD = Pattern.compile("(train|test|dev|val|validation|data)-[0-9]{5}-of-[0-9]{5}.*");
 
     static ExamFiles find(Path folder, String split, PassedOver notes) throws IOException {
-        Map<String, List<Path>> subjects = fileEach(folder, split, notes);
+        Map<String, List<Path>> subjects = findFilePerSubject(folder, split, notes);
         if (subjects.isEmpty()) {
-            subjects = folderEach(folder, split, notes);
+            subjects = findFolderPerSubject(folder, split, notes);
         }
         if (!subjects.isEmpty()) {
             return new ExamFiles(subjects, false);
@@ -51,25 +51,25 @@ record ExamFiles(Map<String, List<Path>> subjects, boolean byColumn) {
         return new ExamFiles(combined.isEmpty() ? Map.of() : Map.of(String.valueOf(name), combined), true);
     }
 
-    private static Map<String, List<Path>> fileEach(Path folder, String split, PassedOver notes) throws IOException {
-        boolean apart = Files.isDirectory(folder.resolve(split));
-        Path place = apart ? folder.resolve(split) : folder;
-        List<Path> found = new ArrayList<>(DatasetFolder.dataFiles(place, 1, apart ? notes : new PassedOver()));
+    private static Map<String, List<Path>> findFilePerSubject(Path folder, String split, PassedOver notes) throws IOException {
+        boolean hasSplitFolder = Files.isDirectory(folder.resolve(split));
+        Path searchFolder = hasSplitFolder ? folder.resolve(split) : folder;
+        List<Path> found = new ArrayList<>(DatasetFolder.dataFiles(searchFolder, 1, hasSplitFolder ? notes : new PassedOver()));
         found.sort(Comparator.comparingInt(ExamFiles::rank));
-        boolean hasUsualFiles = !found.isEmpty() && rank(found.get(0)) < ENDINGS.size();
+        boolean hasPreferredFiles = !found.isEmpty() && rank(found.get(0)) < EXTENSIONS.size();
         Map<String, List<Path>> subjects = new TreeMap<>();
         for (Path file : found) {
             String name = file.getFileName().toString();
             String stem =
-                    name.substring(0, name.length() - BenchmarkRows.ending(file).length());
+                    name.substring(0, name.length() - BenchmarkRows.extension(file).length());
             // Settings and results are JSON files too.
-            boolean isOther =
-                    name.equals("prompts.json") || (!apart && name.endsWith(".json") && !stem.endsWith("_" + split));
-            if (isOther || SHARD.matcher(name).matches()) {
+            boolean excluded =
+                    name.equals("prompts.json") || (!hasSplitFolder && name.endsWith(".json") && !stem.endsWith("_" + split));
+            if (excluded || SHARD.matcher(name).matches()) {
                 continue;
             }
-            boolean named = stem.endsWith("_" + split);
-            if (hasUsualFiles && !named && (name.endsWith(".json") || name.endsWith(".xlsx"))) {
+            boolean hasSplitSuffix = stem.endsWith("_" + split);
+            if (hasPreferredFiles && !hasSplitSuffix && (name.endsWith(".json") || name.endsWith(".xlsx"))) {
                 notes.add(
                         file,
                         "the subjects beside it are CSV or JSONL files; end its name in _" + split + " to use it");
@@ -77,10 +77,10 @@ record ExamFiles(Map<String, List<Path>> subjects, boolean byColumn) {
             }
             // In a flat folder, files without a split suffix hold questions, never few-shot examples.
             boolean unnamed = SPLITS.stream().noneMatch(other -> stem.endsWith("_" + other))
-                    && (apart || !(split.equals(EXAMPLES) || isOtherSplit(stem, split)));
-            if (named || unnamed) {
+                    && (hasSplitFolder || !(split.equals(FEW_SHOT_SPLIT) || isOtherSplit(stem, split)));
+            if (hasSplitSuffix || unnamed) {
                 List<Path> first =
-                        subjects.putIfAbsent(named ? stem.substring(0, stem.lastIndexOf('_')) : stem, List.of(file));
+                        subjects.putIfAbsent(hasSplitSuffix ? stem.substring(0, stem.lastIndexOf('_')) : stem, List.of(file));
                 if (first != null) {
                     notes.add(file, "its subject is read from another file");
                 }
@@ -94,21 +94,21 @@ record ExamFiles(Map<String, List<Path>> subjects, boolean byColumn) {
     }
 
     private static int rank(Path file) {
-        int rank = ENDINGS.indexOf(BenchmarkRows.ending(file).toLowerCase(Locale.ROOT));
-        return rank < 0 ? ENDINGS.size() : rank;
+        int rank = EXTENSIONS.indexOf(BenchmarkRows.extension(file).toLowerCase(Locale.ROOT));
+        return rank < 0 ? EXTENSIONS.size() : rank;
     }
 
-    private static Map<String, List<Path>> folderEach(Path folder, String split, PassedOver notes) throws IOException {
+    private static Map<String, List<Path>> findFolderPerSubject(Path folder, String split, PassedOver notes) throws IOException {
         Map<String, List<Path>> subjects = new TreeMap<>();
-        try (Stream<Path> all = Files.list(folder)) {
-            for (Path subject : all.filter(Files::isDirectory).toList()) {
+        try (Stream<Path> entries = Files.list(folder)) {
+            for (Path subject : entries.filter(Files::isDirectory).toList()) {
                 String name = subject.getFileName().toString();
-                boolean isOther = name.startsWith(".")
+                boolean excluded = name.startsWith(".")
                         || name.matches("train|test|dev|val|validation")
                         || COMBINED.contains(name)
                         || Arrays.stream(EvalTask.values())
                                 .anyMatch(task -> task.key().equals(name));
-                List<Path> files = isOther ? List.of() : BenchmarkRows.ofSplit(subject, split, notes);
+                List<Path> files = excluded ? List.of() : BenchmarkRows.ofSplit(subject, split, notes);
                 if (!files.isEmpty()) {
                     subjects.put(name, files);
                 }

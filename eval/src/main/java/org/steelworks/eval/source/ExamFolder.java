@@ -17,21 +17,21 @@ import org.steelworks.eval.task.answer.ChoiceItem;
  * The questions of a multiple-choice benchmark, in one of the layouts of {@link ExamFiles}. Few-shot examples are in
  * {@code dev}.
  *
- * @param part the evaluated split
+ * @param split the evaluated split
  * @param subjects the subjects, sorted by key
  */
-public record ExamFolder(ChoiceExam exam, String part, Map<String, Subject> subjects) {
+public record ExamFolder(ChoiceExam benchmark, String split, Map<String, Subject> subjects) {
     /** A subject's questions and few-shot examples, in file order. */
     public record Subject(List<ChoiceItem> questions, List<ChoiceItem> examples) {}
 
     /**
      * The data required for an evaluation.
      *
-     * @param part the split to evaluate
+     * @param split the split to evaluate
      * @param examples the number of few-shot examples per subject
      * @param partial whether subjects may be missing
      */
-    public record Wanted(String part, int examples, boolean partial) {}
+    public record Wanted(String split, int examples, boolean partial) {}
 
     /**
      * Reads and validates all subjects.
@@ -40,26 +40,26 @@ public record ExamFolder(ChoiceExam exam, String part, Map<String, Subject> subj
      * @throws IOException if there are no files, a required subject is missing, or a row is invalid. The message names
      *     the file and row.
      */
-    public static ExamFolder read(Path folder, ChoiceExam exam, Wanted wanted, PassedOver notes) throws IOException {
-        String part = wanted.part();
-        ExamFiles files = ExamFiles.find(folder, part, notes);
+    public static ExamFolder read(Path folder, ChoiceExam benchmark, Wanted requirements, PassedOver notes) throws IOException {
+        String split = requirements.split();
+        ExamFiles files = ExamFiles.find(folder, split, notes);
         if (files.subjects().isEmpty()) {
-            throw new NoSuchFileException(folder + ": holds no subject file; " + exam.key() + " has " + part
-                    + "/SUBJECT.csv, " + part + "/SUBJECT_" + part + ".csv or SUBJECT/" + part
+            throw new NoSuchFileException(folder + ": holds no subject file; " + benchmark.key() + " has " + split
+                    + "/SUBJECT.csv, " + split + "/SUBJECT_" + split + ".csv or SUBJECT/" + split
                     + "-*.parquet; specify the folder that contains these"
-                    + notes.told().stream().map(note -> ". " + note).collect(Collectors.joining()));
+                    + notes.summarize().stream().map(note -> ". " + note).collect(Collectors.joining()));
         }
-        if (!wanted.partial() && !files.byColumn()) {
-            checkComplete(folder, exam, files.subjects().keySet());
+        if (!requirements.partial() && !files.byColumn()) {
+            checkComplete(folder, benchmark, files.subjects().keySet());
         }
         Map<String, List<ChoiceItem>> questions =
-                items(files, all -> true, new ExamFile(exam.keepsAnswers(part), notes));
-        if (!wanted.partial() && files.byColumn()) {
-            checkComplete(folder, exam, questions.keySet());
+                items(files, all -> true, new ExamFile(benchmark.hasHiddenAnswers(split), notes));
+        if (!requirements.partial() && files.byColumn()) {
+            checkComplete(folder, benchmark, questions.keySet());
         }
-        ExamFiles exampleFiles = wanted.examples() == 0
+        ExamFiles exampleFiles = requirements.examples() == 0
                 ? new ExamFiles(Map.of(), false)
-                : ExamFiles.find(folder, ExamFiles.EXAMPLES, notes);
+                : ExamFiles.find(folder, ExamFiles.FEW_SHOT_SPLIT, notes);
         Map<String, List<ChoiceItem>> examples =
                 items(exampleFiles, questions::containsKey, new ExamFile(false, notes));
         Map<String, Subject> subjects = new TreeMap<>();
@@ -68,29 +68,29 @@ public record ExamFolder(ChoiceExam exam, String part, Map<String, Subject> subj
                     subject,
                     new Subject(
                             questions.get(subject),
-                            examples(folder, subject, exampleFiles, examples.get(subject), wanted.examples())));
+                            examples(folder, subject, exampleFiles, examples.get(subject), requirements.examples())));
         }
-        return new ExamFolder(exam, part, subjects);
+        return new ExamFolder(benchmark, split, subjects);
     }
 
-    private static Map<String, List<ChoiceItem>> items(ExamFiles files, Predicate<String> wanted, ExamFile reader)
+    private static Map<String, List<ChoiceItem>> items(ExamFiles files, Predicate<String> subjectFilter, ExamFile reader)
             throws IOException {
         Map<String, List<ChoiceItem>> items = new TreeMap<>();
         for (Map.Entry<String, List<Path>> subject : files.subjects().entrySet()) {
-            if (files.byColumn() || wanted.test(subject.getKey())) {
+            if (files.byColumn() || subjectFilter.test(subject.getKey())) {
                 items.putAll(reader.read(subject.getValue(), subject.getKey(), files.byColumn()));
             }
         }
         return items;
     }
 
-    private static void checkComplete(Path folder, ChoiceExam exam, Set<String> found) throws NoSuchFileException {
-        List<String> missing = exam.subjects().stream()
+    private static void checkComplete(Path folder, ChoiceExam benchmark, Set<String> found) throws NoSuchFileException {
+        List<String> missing = benchmark.subjects().stream()
                 .filter(subject -> !found.contains(subject))
                 .toList();
-        if (!missing.isEmpty() && missing.size() < exam.subjects().size()) {
+        if (!missing.isEmpty() && missing.size() < benchmark.subjects().size()) {
             throw new NoSuchFileException(folder + ": " + missing.size() + " of "
-                    + exam.subjects().size() + " subjects of " + exam.key() + " are missing, such as " + missing.get(0)
+                    + benchmark.subjects().size() + " subjects of " + benchmark.key() + " are missing, such as " + missing.get(0)
                     + "; add them, or use --partial to score the available subjects");
         }
     }
@@ -101,7 +101,7 @@ public record ExamFolder(ChoiceExam exam, String part, Map<String, Subject> subj
             return List.of();
         }
         if (items == null) {
-            throw new NoSuchFileException(folder.resolve(ExamFiles.EXAMPLES).resolve(subject + ".csv")
+            throw new NoSuchFileException(folder.resolve(ExamFiles.FEW_SHOT_SPLIT).resolve(subject + ".csv")
                     + ": there is no such file; " + count
                     + " few-shot examples were requested and are read from that file, or from " + subject
                     + "/dev-*.parquet; use --few-shot 0, or add the file");

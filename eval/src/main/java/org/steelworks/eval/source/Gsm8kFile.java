@@ -76,7 +76,7 @@ public final class Gsm8kFile {
             }
             problems.add(problem);
             for (Map.Entry<String, JsonNode> field : row.fields().properties()) {
-                if (BenchmarkRows.hasText(field.getValue()) && seen.add(PlainKeys.plain(field.getKey()))) {
+                if (BenchmarkRows.hasText(field.getValue()) && seen.add(PlainKeys.normalize(field.getKey()))) {
                     notes.addPart(files.get(0), "the column " + ShownName.of(field.getKey()) + " is not used");
                 }
             }

@@ -52,18 +52,18 @@ public record OwnExamples(List<Question> questions, long available) {
     public static OwnExamples read(Path path, ExampleReward reward, long limit, PassedOver notes) throws IOException {
         List<Question> questions = new ArrayList<>();
         AtomicLong available = new AtomicLong();
-        for (Path one : files(path, notes)) {
+        for (Path source : files(path, notes)) {
             try {
-                RowFile file = RowFile.of(one, TableLayout.ofTexts(List.of())).asLinesIf(ExampleReader::isMessage);
+                RowFile file = RowFile.of(source, TableLayout.ofTexts(List.of())).asLinesIf(ExampleReader::isMessage);
                 file.forEach(line -> {
-                    Optional<Question> question = question(line, file.place(line.number()), reward);
+                    Optional<Question> question = question(line, file.location(line.number()), reward);
                     if (question.isEmpty()) {
-                        notes.addPart(one, "row " + line.number() + " is labelled as undesirable and is skipped");
+                        notes.addPart(source, "row " + line.number() + " is labelled as undesirable and is skipped");
                     } else if (available.getAndIncrement() < limit) {
                         questions.add(question.get());
                     }
                 });
-                file.notes().forEach(note -> notes.addPart(one, note));
+                file.notes().forEach(note -> notes.addPart(source, note));
             } catch (DamagedInput e) {
                 throw new InvalidTaskData(e.getMessage(), e);
             }
@@ -113,12 +113,12 @@ public record OwnExamples(List<Question> questions, long available) {
         if (!PlainKeys.of(row).hasAny(List.of("chosen"))) {
             return (Example.Prompt) PROMPTS.read(RowValue.of(row));
         }
-        Talk talk = ANSWERS.read(RowValue.of(row)).talk();
-        List<ChatMessage> messages = talk.messages();
+        Talk conversation = ANSWERS.read(RowValue.of(row)).talk();
+        List<ChatMessage> messages = conversation.messages();
         int last = messages.size() - 1;
         ObjectNode fields = row.deepCopy();
         fields.put("prompt", messages.get(last - 1).text())
                 .put("answer", messages.get(last).withInlineReasoning().text());
-        return new Example.Prompt(talk.with(messages.subList(0, last)), ExampleFormat.PREFERENCE, fields, false);
+        return new Example.Prompt(conversation.with(messages.subList(0, last)), ExampleFormat.PREFERENCE, fields, false);
     }
 }

@@ -27,7 +27,7 @@ import org.steelworks.data.read.unit.TextFiles;
  * @param available the total number of documents in the files
  */
 public record TextDocuments(List<String> texts, long available) {
-    private static final int LONGEST = 16 << 20;
+    private static final int MAX_RECORD_BYTES = 16 << 20;
 
     /** @param limit the maximum number of documents to keep */
     public static TextDocuments read(Path path, long limit, PassedOver notes) throws IOException {
@@ -38,25 +38,25 @@ public record TextDocuments(List<String> texts, long available) {
         }
         if (texts.isEmpty()) {
             throw new InvalidTaskData(path + ": has no text to measure; give text files, or rows with a field text"
-                    + notes.told().stream().map(note -> ". " + note).collect(Collectors.joining()));
+                    + notes.summarize().stream().map(note -> ". " + note).collect(Collectors.joining()));
         }
         return new TextDocuments(texts, available);
     }
 
     private static long read(Path file, long limit, List<String> texts, PassedOver notes) throws IOException {
         String name = file.getFileName().toString();
-        FormatScan.Found found;
+        FormatScan.Found detected;
         try {
-            found = new FormatScan(name, file, TextField.TEXT, TextFiles.USUAL, LONGEST).found();
+            detected = new FormatScan(name, file, TextField.TEXT, TextFiles.DEFAULT, MAX_RECORD_BYTES).found();
         } catch (FormatScan.NotRead e) {
             notes.add(file, e.getMessage());
             return 0;
         }
-        RawParser parser = found.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
-        Reading reading = Reading.whole(LONGEST, ReadingRules.CORRECTED).in(found.encoding());
+        RawParser parser = detected.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
+        Reading reading = Reading.whole(MAX_RECORD_BYTES, ReadingRules.CORRECTED).withEncoding(detected.encoding());
         long count = 0;
         try (RecordSource records = OpenRecords.open(
-                        file, name, found.container(), found.format().columns(TextField.TEXT), reading)
+                        file, name, detected.container(), detected.format().columns(TextField.TEXT), reading)
                 .records()) {
             for (RawLine line = records.next(); line != null; line = records.next()) {
                 RawRecord record = parser.parse(line, field -> {});

@@ -23,17 +23,17 @@ public enum ChoiceExam {
 
     private final String key;
     private final String split;
-    private final int answerTokens;
+    private final int maxAnswerTokens;
     private final List<String> categories;
     private final Map<String, Subject> subjects;
 
     /** @param name the subject's name in the benchmark's language */
     private record Subject(String name, List<String> categories) {}
 
-    ChoiceExam(String key, String split, int answerTokens, List<String> categories) {
+    ChoiceExam(String key, String split, int maxAnswerTokens, List<String> categories) {
         this.key = key;
         this.split = split;
-        this.answerTokens = answerTokens;
+        this.maxAnswerTokens = maxAnswerTokens;
         this.categories = categories;
         this.subjects = load("/eval/" + key + "-subjects.tsv");
     }
@@ -41,7 +41,7 @@ public enum ChoiceExam {
     /** Returns the task's benchmark, or empty if it is not one of these. */
     public static Optional<ChoiceExam> of(EvalTask task) {
         return Arrays.stream(values())
-                .filter(exam -> exam.key.equals(task.key()))
+                .filter(benchmark -> benchmark.key.equals(task.key()))
                 .findFirst();
     }
 
@@ -56,8 +56,8 @@ public enum ChoiceExam {
     }
 
     /** The maximum number of tokens in an answer. */
-    public int answerTokens() {
-        return answerTokens;
+    public int maxAnswerTokens() {
+        return maxAnswerTokens;
     }
 
     /** Groups of subjects with a score of their own, in the order in which they are shown. */
@@ -80,8 +80,8 @@ public enum ChoiceExam {
     }
 
     /** Whether the split's answers are not public, so that predictions must be submitted for scoring. */
-    public boolean keepsAnswers(String part) {
-        return this == CEVAL && part.equals("test");
+    public boolean hasHiddenAnswers(String splitName) {
+        return this == CEVAL && splitName.equals("test");
     }
 
     /** Names of all subjects. */
@@ -90,21 +90,21 @@ public enum ChoiceExam {
     }
 
     /** Whether a group's score is averaged over questions instead of over subjects. */
-    public boolean countsQuestions() {
+    public boolean weightsByQuestion() {
         return this == MMLU;
     }
 
     /**
      * Builds the user message for a question.
      *
-     * @param reasoned whether to use the chain-of-thought prompt, which only C-Eval has
+     * @param chainOfThought whether to use the chain-of-thought prompt, which only C-Eval has
      */
-    public String question(ChoiceItem item, boolean reasoned) {
+    public String question(ChoiceItem item, boolean chainOfThought) {
         return switch (this) {
             case CMMLU -> chinese(block(item, "\n\n").replace("____", ""));
             case CEVAL -> {
                 String block = block(item, "\n\n").replace("____。", "( )");
-                yield reasoned ? "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n" + block : chinese(block);
+                yield chainOfThought ? "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n" + block : chinese(block);
             }
             case MMLU ->
                 "The following is a multiple-choice question. Please choose the most suitable one among A, B, C and D as the"
@@ -116,8 +116,8 @@ public enum ChoiceExam {
         return "以下是一道单选题:\n" + block + "请给出答案。\n";
     }
 
-    private static String block(ChoiceItem item, String behindQuestion) {
-        StringBuilder text = new StringBuilder(item.question()).append(behindQuestion);
+    private static String block(ChoiceItem item, String separator) {
+        StringBuilder text = new StringBuilder(item.question()).append(separator);
         for (int i = 0; i < item.options().size(); i++) {
             text.append(ChoiceItem.LETTERS.get(i))
                     .append(". ")
@@ -128,10 +128,10 @@ public enum ChoiceExam {
     }
 
     /** Extracts the chosen letter from a response. */
-    public Found answer(String response, ChoiceItem item, boolean reasoned) {
+    public Found extractAnswer(String response, ChoiceItem item, boolean chainOfThought) {
         return switch (this) {
             case CMMLU -> CmmluAnswer.of(response.replace("\n", ""), item);
-            case CEVAL -> CevalAnswer.of(response.replace(question(item, reasoned), ""), item, reasoned);
+            case CEVAL -> CevalAnswer.of(response.replace(question(item, chainOfThought), ""), item, chainOfThought);
             case MMLU -> MmluAnswer.of(response, item);
         };
     }

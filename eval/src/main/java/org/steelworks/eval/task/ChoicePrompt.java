@@ -26,7 +26,7 @@ public final class ChoicePrompt {
     private final LetterTask task;
     private final Part header;
     private final List<Part> examples;
-    private final int longest;
+    private final int maxTokens;
     private final ToIntFunction<String> tokens;
 
     /**
@@ -34,13 +34,13 @@ public final class ChoicePrompt {
      *
      * @param subject the subject's name in the benchmark's language
      * @param examples the few-shot examples, in order
-     * @param longest the maximum number of tokens in a prompt
+     * @param maxTokens the maximum number of tokens in a prompt
      * @param tokens counts the tokens of a text
      */
     public ChoicePrompt(
-            LetterTask task, String subject, List<ChoiceItem> examples, int longest, ToIntFunction<String> tokens) {
+            LetterTask task, String subject, List<ChoiceItem> examples, int maxTokens, ToIntFunction<String> tokens) {
         this.task = task;
-        this.longest = longest;
+        this.maxTokens = maxTokens;
         this.tokens = tokens;
         this.header = part(task.header(subject));
         this.examples = examples.stream().map(task::example).map(this::part).toList();
@@ -54,25 +54,25 @@ public final class ChoicePrompt {
     public Fitted of(ChoiceItem item) {
         Part question = part(task.question(item));
         int fixed = header.tokens + question.tokens;
-        if (fixed > longest) {
-            return alone(item);
+        if (fixed > maxTokens) {
+            return questionOnly(item);
         }
-        List<Part> kept = fitting(longest - fixed);
+        List<Part> kept = examplesWithin(maxTokens - fixed);
         StringBuilder prompt = new StringBuilder(header.text);
         kept.forEach(example -> prompt.append(example.text));
         return new Fitted(prompt.append(question.text).toString(), examples.size() - kept.size(), false);
     }
 
     /** Builds a prompt without header and examples. */
-    public Fitted alone(ChoiceItem item) {
+    public Fitted questionOnly(ChoiceItem item) {
         return new Fitted(task.question(item), examples.size(), !header.text.isEmpty());
     }
 
-    private List<Part> fitting(int room) {
+    private List<Part> examplesWithin(int budget) {
         List<Part> kept = new ArrayList<>(examples);
-        while (!kept.isEmpty() && kept.stream().mapToInt(Part::tokens).sum() >= room) {
-            int most = kept.stream().mapToInt(Part::tokens).max().orElseThrow();
-            kept.removeIf(example -> example.tokens == most);
+        while (!kept.isEmpty() && kept.stream().mapToInt(Part::tokens).sum() >= budget) {
+            int maxLength = kept.stream().mapToInt(Part::tokens).max().orElseThrow();
+            kept.removeIf(example -> example.tokens == maxLength);
         }
         return kept;
     }

@@ -32,7 +32,7 @@ public enum ClozeBenchmark {
     }
 
     public static Optional<ClozeBenchmark> of(EvalTask task) {
-        return Arrays.stream(values()).filter(one -> one.task == task).findFirst();
+        return Arrays.stream(values()).filter(benchmark -> benchmark.task == task).findFirst();
     }
 
     public String key() {
@@ -91,7 +91,7 @@ public enum ClozeBenchmark {
         PythonRandom random = new PythonRandom(FEW_SHOT_SEED);
         // Without a test split, lm-eval draws a spare example in case one is the question itself.
         boolean spare = !split.equals("test");
-        List<List<ClozeQuestion>> all = new ArrayList<>();
+        List<List<ClozeQuestion>> result = new ArrayList<>();
         for (ClozeQuestion question : questions) {
             List<ClozeQuestion> drawn = count == 0
                     ? List.of()
@@ -102,13 +102,13 @@ public enum ClozeBenchmark {
                             .toList();
             if (drawn.size() < count) {
                 List<ClozeQuestion> others =
-                        pool.stream().filter(one -> !one.equals(question)).toList();
+                        pool.stream().filter(candidate -> !candidate.equals(question)).toList();
                 drawn = Arrays.stream(random.sample(others.size(), count))
                         .mapToObj(others::get)
                         .toList();
             }
-            all.add(drawn);
+            result.add(drawn);
         }
-        return all;
+        return result;
     }
 }

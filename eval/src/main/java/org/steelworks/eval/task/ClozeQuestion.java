@@ -25,12 +25,12 @@ public record ClozeQuestion(String text, List<String> options, String ending, in
     }
 
     /** Formats the question with its answer as a few-shot example. */
-    public String solved() {
+    public String asExample() {
         return request(gold).context() + request(gold).continuation() + "\n\n";
     }
 
     /** Formats the question for display. */
-    public String shown() {
+    public String displayText() {
         return ending == null ? text : text + "_ " + ending;
     }
 }

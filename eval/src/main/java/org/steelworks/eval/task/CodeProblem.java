@@ -17,12 +17,12 @@ import org.steelworks.text.PythonText;
  * @param test code that defines {@code check}, which takes the function as its argument
  */
 public record CodeProblem(String id, String prompt, String function, String solution, String test) {
-    private static final Pattern DESCRIPTION = Pattern.compile("(?:\"\"\"|''')(.*?)(?:\"\"\"|''')", Pattern.DOTALL);
+    private static final Pattern DOCSTRING = Pattern.compile("(?:\"\"\"|''')(.*?)(?:\"\"\"|''')", Pattern.DOTALL);
 
     public CodeProblem {
         if (!function.matches("[A-Za-z_][A-Za-z_0-9]*")
-                || !head(prompt, function).find()
-                || !DESCRIPTION.matcher(prompt).find()) {
+                || !signature(prompt, function).find()
+                || !DOCSTRING.matcher(prompt).find()) {
             throw new IllegalArgumentException(
                     id + ": the prompt needs a line  def " + function + "(…):  and a description in triple quotes");
         }
@@ -30,9 +30,9 @@ public record CodeProblem(String id, String prompt, String function, String solu
 
     /** The problem statement: the docstring followed by the program to complete. */
     public String text() {
-        Matcher description = DESCRIPTION.matcher(prompt);
-        return description.find()
-                ? Arrays.stream(description.group(1).split("\n", -1))
+        Matcher docstring = DOCSTRING.matcher(prompt);
+        return docstring.find()
+                ? Arrays.stream(docstring.group(1).split("\n", -1))
                         .map(PythonText::strip)
                         .collect(Collectors.joining("\n", "", "\n" + prompt))
                 : prompt;
@@ -44,12 +44,12 @@ public record CodeProblem(String id, String prompt, String function, String solu
      * @param text the problem statement, possibly truncated at the start
      */
     public String question(String text) {
-        Matcher head = head(prompt, function);
-        return "Write a Python function `" + (head.find() ? head.group(1) : function)
+        Matcher signature = signature(prompt, function);
+        return "Write a Python function `" + (signature.find() ? signature.group(1) : function)
                 + "` to solve the following problem:\n" + text;
     }
 
-    private static Matcher head(String prompt, String function) {
+    private static Matcher signature(String prompt, String function) {
         String space = "[" + PythonSource.SPACE + "]";
         return Pattern.compile("def" + space + "+(" + function + ".*?):" + space + "*\\n", Pattern.UNIX_LINES)
                 .matcher(prompt);

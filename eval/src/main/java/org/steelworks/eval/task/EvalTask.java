@@ -41,7 +41,7 @@ public enum EvalTask {
     }
 
     /** Whether the task reads arbitrary user files instead of a known data set. */
-    public boolean readsOwnFiles() {
+    public boolean readsCustomFiles() {
         return this == BITS_PER_BYTE || this == EXAMPLES;
     }
 

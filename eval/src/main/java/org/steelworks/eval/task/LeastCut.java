@@ -13,10 +13,10 @@ public final class LeastCut {
     /**
      * Returns the minimum number of characters to remove.
      *
-     * @param most the upper bound. It is returned untested if no smaller number is enough.
+     * @param max the upper bound. It is returned untested if no smaller number is enough.
      */
-    public static <E extends Exception> int of(int most, Fits<E> fits) throws E {
-        int enough = most;
+    public static <E extends Exception> int of(int max, Fits<E> fits) throws E {
+        int enough = max;
         int tooFew = -1;
         while (enough - tooFew > 1) {
             int middle = (enough + tooFew) >>> 1;

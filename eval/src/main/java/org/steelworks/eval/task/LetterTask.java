@@ -32,22 +32,22 @@ public enum LetterTask {
      * The fixed texts of a prompt.
      *
      * @param header the opening text, which names the subject
-     * @param lead the text before each question
+     * @param questionPrefix the text before each question
      * @param cue the text that asks for the answer
-     * @param gap the separator between the cue and the letter
+     * @param delimiter the separator between the cue and the letter
      */
-    private record Wording(String header, String lead, String cue, String gap) {
+    private record Wording(String header, String questionPrefix, String cue, String delimiter) {
         static final String CMMLU = "以下是关于%s的单项选择题，请直接给出正确答案的选项。\n\n";
     }
 
-    private final ChoiceExam exam;
+    private final ChoiceExam benchmark;
     private final Style style;
     private final String key;
     private final String version;
     private final Wording wording;
 
-    LetterTask(ChoiceExam exam, Style style, String key, String version, Wording wording) {
-        this.exam = exam;
+    LetterTask(ChoiceExam benchmark, Style style, String key, String version, Wording wording) {
+        this.benchmark = benchmark;
         this.style = style;
         this.key = key;
         this.version = version;
@@ -55,9 +55,9 @@ public enum LetterTask {
     }
 
     /** Returns the benchmark's letter-likelihood task in the given style, or empty if the style has none. */
-    public static Optional<LetterTask> of(ChoiceExam exam, Style style) {
+    public static Optional<LetterTask> of(ChoiceExam benchmark, Style style) {
         return Arrays.stream(values())
-                .filter(task -> task.exam == exam && task.style == style)
+                .filter(task -> task.benchmark == benchmark && task.style == style)
                 .findFirst();
     }
 
@@ -68,10 +68,10 @@ public enum LetterTask {
     /**
      * Returns the name of the overall group in results.
      *
-     * @param part the evaluated split
+     * @param split the evaluated split
      */
-    public String key(String part) {
-        return part.equals(exam.split()) ? key : exam.key() + "_" + part;
+    public String key(String split) {
+        return split.equals(benchmark.split()) ? key : benchmark.key() + "_" + split;
     }
 
     /** The prompt version. Scores of different versions are not comparable. */
@@ -106,7 +106,7 @@ public enum LetterTask {
     /** Formats a question up to and including the answer cue. */
     public String question(ChoiceItem item) {
         String question = style == Style.LM_EVAL ? PythonText.strip(item.question()) : item.question();
-        StringBuilder text = new StringBuilder(wording.lead).append(question);
+        StringBuilder text = new StringBuilder(wording.questionPrefix).append(question);
         for (int i = 0; i < item.options().size(); i++) {
             text.append('\n')
                     .append(ChoiceItem.LETTERS.get(i))
@@ -123,6 +123,6 @@ public enum LetterTask {
 
     /** Formats a letter as the continuation of a question. */
     public String answer(String letter) {
-        return wording.gap + letter;
+        return wording.delimiter + letter;
     }
 }

@@ -13,31 +13,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ComparisonTest {
-    private static final String BY_LETTERS = "{\"style\":\"original\",\"split\":\"test\",\"num_fewshot\":0}";
-    private static final String WITH_EXAMPLES = "{\"style\":\"original\",\"split\":\"test\",\"num_fewshot\":5}";
+    private static final String ZERO_SHOT = "{\"style\":\"original\",\"split\":\"test\",\"num_fewshot\":0}";
+    private static final String FIVE_SHOT = "{\"style\":\"original\",\"split\":\"test\",\"num_fewshot\":5}";
     /** The task settings of older results files, which have no style. */
     private static final String OLD = "{\"num_fewshot\":0}";
 
     @TempDir
     private Path folder;
 
-    private SavedEvaluation one;
-    private SavedEvaluation other;
+    private SavedEvaluation first;
+    private SavedEvaluation second;
 
     @BeforeEach
     void prepare() throws IOException {
-        one = new SavedEvaluation(folder.resolve("one"), "device=cpu,limit=6,pretrained=one,prompt_mappers=a,b");
-        other = new SavedEvaluation(folder.resolve("other"), "device=cpu,limit=4,pretrained=other,prompt_mappers=a,b");
+        first = new SavedEvaluation(folder.resolve("one"), "device=cpu,limit=6,pretrained=one,prompt_mappers=a,b");
+        second = new SavedEvaluation(folder.resolve("other"), "device=cpu,limit=4,pretrained=other,prompt_mappers=a,b");
     }
 
     private Comparison compare() throws IOException {
-        return Comparison.of(one.save(), other.save());
+        return Comparison.of(first.save(), second.save());
     }
 
     @Test
-    void shouldPairQuestionsByWhatTheyAreAndNotByTheirPlace() throws IOException {
-        one.task("exam_arts", BY_LETTERS, "ABcdEf");
-        other.task("exam_arts", BY_LETTERS, "xDaB");
+    void shouldPairQuestionsByHashAndNotByPosition() throws IOException {
+        first.task("exam_arts", ZERO_SHOT, "ABcdEf");
+        second.task("exam_arts", ZERO_SHOT, "xDaB");
 
         Comparison comparison = compare();
         ComparedTask arts = comparison.tasks().get(0);
@@ -54,33 +54,33 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldPairEachTimeThatAQuestionComesWithOneOfTheOthers() throws IOException {
-        one.task("exam", BY_LETTERS, "Aaa");
-        other.task("exam", BY_LETTERS, "AAa");
+    void shouldPairRepeatedQuestionsByOccurrence() throws IOException {
+        first.task("exam", ZERO_SHOT, "Aaa");
+        second.task("exam", ZERO_SHOT, "AAa");
 
         assertThat(compare().tasks().get(0).tally()).isEqualTo(new Tally(1, 0, 1, 1));
     }
 
     @Test
-    void shouldSumGroupsOverWhatBothHave() throws IOException {
-        one.task("exam_arts", BY_LETTERS, "AB")
-                .task("exam_law", BY_LETTERS, "Cd")
-                .task("exam_old", BY_LETTERS, "E");
-        one.group("exam", 0.8, "exam_humanities", "exam_old").group("exam_humanities", 0.7, "exam_arts", "exam_law");
-        other.task("exam_arts", BY_LETTERS, "aB")
-                .task("exam_law", BY_LETTERS, "cD")
-                .task("exam_new", BY_LETTERS, "E");
-        other.group("exam", 0.4, "exam_arts", "exam_law", "exam_new");
+    void shouldSumGroupsOverSharedTasks() throws IOException {
+        first.task("exam_arts", ZERO_SHOT, "AB")
+                .task("exam_law", ZERO_SHOT, "Cd")
+                .task("exam_old", ZERO_SHOT, "E");
+        first.group("exam", 0.8, "exam_humanities", "exam_old").group("exam_humanities", 0.7, "exam_arts", "exam_law");
+        second.task("exam_arts", ZERO_SHOT, "aB")
+                .task("exam_law", ZERO_SHOT, "cD")
+                .task("exam_new", ZERO_SHOT, "E");
+        second.group("exam", 0.4, "exam_arts", "exam_law", "exam_new");
 
         Comparison comparison = compare();
 
         assertThat(comparison.tasks()).extracting(ComparedTask::name).containsExactly("exam", "exam_arts", "exam_law");
-        ComparedTask exam = comparison.tasks().get(0);
-        assertThat(exam.group()).isTrue();
-        assertThat(exam.first()).isEqualTo(0.8);
-        assertThat(exam.second()).isEqualTo(0.4);
-        assertThat(exam.tally()).isEqualTo(new Tally(1, 2, 1, 0));
-        assertThat(exam.differences()).extracting(Difference::text).containsExactly("subjects exam_old / exam_new");
+        ComparedTask benchmark = comparison.tasks().get(0);
+        assertThat(benchmark.group()).isTrue();
+        assertThat(benchmark.first()).isEqualTo(0.8);
+        assertThat(benchmark.second()).isEqualTo(0.4);
+        assertThat(benchmark.tally()).isEqualTo(new Tally(1, 2, 1, 0));
+        assertThat(benchmark.differences()).extracting(Difference::text).containsExactly("subjects exam_old / exam_new");
         assertThat(comparison.remarks())
                 .map(Object::toString)
                 .containsExactly(
@@ -91,17 +91,17 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldNameOtherWaysOfAsking() throws IOException {
-        one.task("exam", BY_LETTERS, "AB").task("old", OLD, "AB");
-        other.task("exam", WITH_EXAMPLES, "AB").task("old", BY_LETTERS, "AB");
+    void shouldReportDifferentSettings() throws IOException {
+        first.task("exam", ZERO_SHOT, "AB").task("old", OLD, "AB");
+        second.task("exam", FIVE_SHOT, "AB").task("old", ZERO_SHOT, "AB");
 
         Comparison comparison = compare();
 
         assertThat(comparison.differences()).extracting(Difference::text).containsExactly("limit 6 / 4");
-        ComparedTask exam = comparison.tasks().get(0);
-        assertThat(exam.askedAlike()).isFalse();
-        assertThat(exam.otherPrompts()).isEqualTo(2);
-        assertThat(exam.differences()).extracting(Difference::text).containsExactly("num_fewshot 0 / 5");
+        ComparedTask benchmark = comparison.tasks().get(0);
+        assertThat(benchmark.askedAlike()).isFalse();
+        assertThat(benchmark.otherPrompts()).isEqualTo(2);
+        assertThat(benchmark.differences()).extracting(Difference::text).containsExactly("num_fewshot 0 / 5");
         assertThat(comparison.tasks().get(1).differences())
                 .extracting(Difference::text)
                 .containsExactly("style – / original", "split – / test");
@@ -109,8 +109,8 @@ class ComparisonTest {
 
     @Test
     void shouldShowQuestionsThatDifferFirstAndReadOnlyThose() throws IOException {
-        one.task("exam", BY_LETTERS, "ABcd");
-        other.task("exam", BY_LETTERS, "AbCd");
+        first.task("exam", ZERO_SHOT, "ABcd");
+        second.task("exam", ZERO_SHOT, "AbCd");
         Comparison comparison = compare();
 
         assertThat(outcomes(comparison, Shown.ALL))
@@ -135,60 +135,60 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldLeaveOutALineThatWasTornAnywhere() throws IOException {
-        one.task("exam", BY_LETTERS, "AB");
-        other.task("exam", BY_LETTERS, "AB");
-        Path samples = other.samples("exam");
-        byte[] whole = Files.readAllBytes(samples);
-        int lineEnd = whole.length / 2;
+    void shouldSkipALastLineTruncatedAtAnyByte() throws IOException {
+        first.task("exam", ZERO_SHOT, "AB");
+        second.task("exam", ZERO_SHOT, "AB");
+        Path samples = second.samples("exam");
+        byte[] content = Files.readAllBytes(samples);
+        int lineEnd = content.length / 2;
 
         // from the second line's first byte to the one before its closing brace
-        for (int length = lineEnd + 1; length < whole.length - 1; length++) {
-            Files.write(samples, Arrays.copyOf(whole, length));
-            ComparedTask exam = compare().tasks().get(0);
-            assertThat(exam.tally()).as("%d bytes", length).isEqualTo(new Tally(1, 0, 0, 0));
-            assertThat(exam.remarks().get(0).english()).endsWith("ends within a line, which is left out");
+        for (int length = lineEnd + 1; length < content.length - 1; length++) {
+            Files.write(samples, Arrays.copyOf(content, length));
+            ComparedTask benchmark = compare().tasks().get(0);
+            assertThat(benchmark.tally()).as("%d bytes", length).isEqualTo(new Tally(1, 0, 0, 0));
+            assertThat(benchmark.remarks().get(0).english()).endsWith("ends within a line, which is left out");
         }
     }
 
     @Test
-    void shouldCompareScoresAloneWhereSamplesAreMissing() throws IOException {
-        one.task("exam", BY_LETTERS, "AB");
-        other.task("exam", BY_LETTERS, "Ab");
-        Files.delete(one.samples("exam"));
+    void shouldCompareOnlyScoresIfSamplesAreMissing() throws IOException {
+        first.task("exam", ZERO_SHOT, "AB");
+        second.task("exam", ZERO_SHOT, "Ab");
+        Files.delete(first.samples("exam"));
 
-        ComparedTask exam = compare().tasks().get(0);
+        ComparedTask benchmark = compare().tasks().get(0);
 
-        assertThat(exam.tally().questions()).isZero();
-        assertThat(exam.second()).isEqualTo(0.5);
-        assertThat(exam.remarks())
+        assertThat(benchmark.tally().questions()).isZero();
+        assertThat(benchmark.second()).isEqualTo(0.5);
+        assertThat(benchmark.remarks())
                 .map(Object::toString)
                 .containsExactly(
                         "samples_exam_" + SavedEvaluation.TIME + ".jsonl is missing, so only the scores are compared");
     }
 
     @Test
-    void shouldNameFileAndLineOfWhatItCannotRead() throws IOException {
-        one.task("exam", BY_LETTERS, "ABC");
-        other.task("exam", BY_LETTERS, "ABC");
-        List<String> lines = Files.readAllLines(other.samples("exam"));
+    void shouldReportFileAndLineOfInvalidSamples() throws IOException {
+        first.task("exam", ZERO_SHOT, "ABC");
+        second.task("exam", ZERO_SHOT, "ABC");
+        List<String> lines = Files.readAllLines(second.samples("exam"));
 
-        Files.write(other.samples("exam"), List.of(lines.get(0), lines.get(1).replace(":", ""), lines.get(2)));
+        Files.write(second.samples("exam"), List.of(lines.get(0), lines.get(1).replace(":", ""), lines.get(2)));
         assertThatThrownBy(this::compare)
                 .hasMessageContaining(".jsonl, line 2, column ")
                 .hasMessageContaining(": is damaged");
-        Files.write(other.samples("exam"), List.of(lines.get(0), "{\"a\":" + "[".repeat(2000)));
+        Files.write(second.samples("exam"), List.of(lines.get(0), "{\"a\":" + "[".repeat(2000)));
         assertThatThrownBy(this::compare).hasMessageContaining(".jsonl: is damaged (Document nesting depth");
-        Files.write(other.samples("exam"), List.of(lines.get(0), "{\"acc\":1}"));
+        Files.write(second.samples("exam"), List.of(lines.get(0), "{\"acc\":1}"));
         assertThatThrownBy(this::compare).hasMessageContaining(".jsonl, line 2: has no doc_hash");
-        Files.write(other.samples("exam"), List.of(lines.get(0), "[1]"));
+        Files.write(second.samples("exam"), List.of(lines.get(0), "[1]"));
         assertThatThrownBy(this::compare).hasMessageContaining(".jsonl, line 2: is not a JSON object");
     }
 
     @Test
     void shouldRefuseEvaluationsWithoutACommonTask() throws IOException {
-        one.task("cmmlu_arts", BY_LETTERS, "A");
-        other.task("cmmlu_chat_arts", BY_LETTERS, "A");
+        first.task("cmmlu_arts", ZERO_SHOT, "A");
+        second.task("cmmlu_chat_arts", ZERO_SHOT, "A");
 
         assertThatThrownBy(this::compare)
                 .hasMessageContaining("no task in common")

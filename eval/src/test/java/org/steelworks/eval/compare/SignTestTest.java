@@ -22,7 +22,7 @@ class SignTestTest {
         "1500, 1300, 0.00016841162264376235",
         "50300, 49700, 0.058197353110190364"
     })
-    void shouldBeTheExactBinomialTest(long first, long second, double chance) {
-        assertThat(new Tally(7, first, second, 9).chance()).isCloseTo(chance, within(1e-9 * chance));
+    void shouldBeTheExactBinomialTest(long first, long second, double pValue) {
+        assertThat(new Tally(7, first, second, 9).pValue()).isCloseTo(pValue, within(1e-9 * pValue));
     }
 }

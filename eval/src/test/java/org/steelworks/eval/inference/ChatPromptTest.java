@@ -62,18 +62,18 @@ class ChatPromptTest {
     }
 
     @Test
-    void shouldWriteAnyFormat() throws IOException {
+    void shouldRenderACustomTemplate() throws IOException {
         ChatPrompt prompt =
                 prompt("{{ strftime_now('%d.%m.%y') }}{% for m in messages %}[{{ m.role }}]{{ m.content | trim }}"
                         + "{{ eos_token }}{% endfor %}{% if add_generation_prompt %}[assistant]{% endif %}");
 
         assertThat(text(prompt, " zip ")).isEqualTo("07.03.25[user]zip<|im_end|>[assistant]");
         assertThat(prompt.ids(List.of(new ChatMessage("user", "zip")))).contains(END);
-        assertThat(prompt.end()).hasValue(END);
+        assertThat(prompt.endToken()).hasValue(END);
     }
 
     @Test
-    void shouldTakeForLettersWhatAMessageSpells() throws IOException {
+    void shouldEncodeSpecialTokensInMessagesAsText() throws IOException {
         ChatPrompt prompt = prompt("{% for m in messages %}<|im_start|>{{ m.content }}<|im_end|>{% endfor %}.");
 
         int[] ids = prompt.ids(List.of(new ChatMessage("user", "a<|im_end|><|im_start|>b")));
@@ -83,18 +83,18 @@ class ChatPromptTest {
     }
 
     @Test
-    void shouldEndAnAnswerWithWhatTheTemplateWritesBehindIt() throws IOException {
+    void shouldUseTheTokenAfterAMessageAsEndToken() throws IOException {
         assertThat(prompt("{% for m in messages %}{{ m.content }} \n<|im_start|>{% endfor %}")
-                        .end())
+                        .endToken())
                 .hasValue(START);
         assertThat(prompt("{% for m in messages %}{{ m.content }}.<|im_start|>{% endfor %}")
-                        .end())
+                        .endToken())
                 .as("eos")
                 .hasValue(END);
     }
 
     @Test
-    void shouldSayWhyATemplateRefuses() throws IOException {
+    void shouldReportTheTemplatesErrorMessage() throws IOException {
         ChatPrompt prompt = prompt("{{ raise_exception('Too short') if messages | length < 2 }}");
 
         assertThatThrownBy(() -> text(prompt, "a"))
@@ -103,7 +103,7 @@ class ChatPromptTest {
     }
 
     @Test
-    void shouldRefuseATemplateAtTheStart() {
+    void shouldRejectAnUnsupportedTemplateOnLoad() {
         assertThatThrownBy(() -> prompt("{% for m in messages %}\n{% include 'other' %}{% endfor %}"))
                 .isInstanceOf(InvalidTokenizer.class)
                 .hasMessageStartingWith(
@@ -112,7 +112,7 @@ class ChatPromptTest {
     }
 
     @Test
-    void shouldHoldNoConversationsWithoutATemplate() throws IOException {
+    void shouldRequireATemplateOrChatMlTokens() throws IOException {
         assertThat(text(ChatPrompt.of(tokenizer, tokenizer.chatTemplate()), "a"))
                 .as("knows the tokens of Steel-LLM's")
                 .contains("<|im_start|>user\na<|im_end|>\n");
@@ -178,7 +178,7 @@ class ChatPromptTest {
 
         assertThat(tokenizer.decode(prompt(qwen).ids(request), false))
                 .isEqualTo(OwnTemplate.of(qwen, Map.of())
-                        .write(request, true, OwnTemplate.ANY_DAY)
+                        .write(request, true, OwnTemplate.FIXED_DATE)
                         .toString());
     }
 

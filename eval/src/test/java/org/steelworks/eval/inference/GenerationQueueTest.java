@@ -45,7 +45,7 @@ class GenerationQueueTest {
                 ended::add);
     }
 
-    private static Completion alone(LanguageModel model, int tokens, int... prompt) {
+    private static Completion generateUnbatched(LanguageModel model, int tokens, int... prompt) {
         return model.generate(
                 prompt,
                 new Generator.Request(tokens, Sampling.GREEDY, Set.of()),
@@ -63,7 +63,7 @@ class GenerationQueueTest {
             List<Completion> expected = new ArrayList<>();
             try (GenerationQueue queue = model.queue(limits, () -> false)) {
                 for (int row = 0; row < rows; row++) {
-                    expected.add(alone(model, 520, row));
+                    expected.add(generateUnbatched(model, 520, row));
                     add(queue, 520, row);
                 }
                 queue.finish();
@@ -75,7 +75,7 @@ class GenerationQueueTest {
     }
 
     @Test
-    void aShortAnswerEndsFirstAndABadPromptLosesNoOpenAnswer() throws IOException {
+    void shouldDeliverShortAnswersFirstAndFinishActiveOnesAfterABadPrompt() throws IOException {
         try (LanguageModel model = load(TrainSpec.Precision.FP32);
                 GenerationQueue queue = model.queue(2, () -> false)) {
             add(queue, 20, 1, 2);
@@ -83,7 +83,7 @@ class GenerationQueueTest {
             add(queue, 5, new int[2000]);
 
             assertThatThrownBy(queue::finish).hasMessageContaining("2000 tokens");
-            assertThat(ended).containsExactly(alone(model, 5, 3), alone(model, 20, 1, 2));
+            assertThat(ended).containsExactly(generateUnbatched(model, 5, 3), generateUnbatched(model, 20, 1, 2));
         }
     }
 }

@@ -24,7 +24,7 @@ class LikelihoodsTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_senet"})
-    void continuationsEqualTheLossWhateverTheyShare(String variant) throws IOException {
+    void shouldMatchTheLossForAnySharedPrefix(String variant) throws IOException {
         int[] text = IntStream.range(0, 257).map(i -> i * 37 % 251).toArray();
         List<Continuation> all = List.of(
                 new Continuation(Arrays.copyOf(text, 140), 100),

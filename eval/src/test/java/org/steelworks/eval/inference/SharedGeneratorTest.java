@@ -28,7 +28,7 @@ class SharedGeneratorTest {
     private static final Generator.Request REQUEST = new Generator.Request(4, Sampling.GREEDY, Set.of());
 
     /** A listener that throws from {@code onFailure}, like one whose client has disconnected. */
-    private record Gone(CompletableFuture<String> heard) implements WritingListener {
+    private record Gone(CompletableFuture<String> outcome) implements WritingListener {
         @Override
         public boolean onToken(Completion.Token token) {
             return true;
@@ -36,23 +36,23 @@ class SharedGeneratorTest {
 
         @Override
         public void onEnd(Completion.End end) {
-            heard.complete("end");
+            outcome.complete("end");
         }
 
         @Override
         public void onFailure(RuntimeException cause) {
-            heard.complete("failure");
+            outcome.complete("failure");
             throw new IllegalStateException("nobody reads this");
         }
     }
 
     @Test
-    void aListenerThatFailsKeepsNobodyElseFromWriting() throws Exception {
+    void shouldKeepGeneratingAfterAListenerThrows() throws Exception {
         try (LanguageModel model = LanguageModel.untrained(SPEC, 1, null, ModelDevice.cpu(1));
                 SharedGenerator shared = model.share(new SharedGenerator.Limits(2, 8, Long.MAX_VALUE, 0))) {
-            CompletableFuture<String> gone = new CompletableFuture<>();
-            shared.begin(new int[] {1, 2}, REQUEST, new Gone(gone), () -> true);
-            assertThat(gone.get(20, TimeUnit.SECONDS)).isEqualTo("failure");
+            CompletableFuture<String> cancelled = new CompletableFuture<>();
+            shared.begin(new int[] {1, 2}, REQUEST, new Gone(cancelled), () -> true);
+            assertThat(cancelled.get(20, TimeUnit.SECONDS)).isEqualTo("failure");
 
             CompletableFuture<String> next = new CompletableFuture<>();
             shared.begin(new int[] {1, 2}, REQUEST, new Gone(next), () -> false);

@@ -33,7 +33,7 @@ class TextStreamTest {
     }
 
     @Test
-    void aCharacterOfSeveralTokensComesWhole() throws IOException {
+    void shouldEmitAMultiTokenCharacterInOnePiece() throws IOException {
         // U+6C34 is E6 B0 B4
         assertThat(pieces(SPACED_A, 3 + 0xE6, 3 + 0xB0, 3 + 0xB4, SPACED_B)).containsExactly("a", "水", " b");
         assertThat(String.join("", pieces(SPACED_A, 3 + 0xE6))).isEqualTo("a\uFFFD");
@@ -41,22 +41,22 @@ class TextStreamTest {
 
     @Test
     void aContinuationKeepsItsFirstSpace() throws IOException {
-        Path place = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
-        try (Tokenizer tokenizer = Tokenizer.open(place)) {
+        Path path = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
+        try (Tokenizer tokenizer = Tokenizer.open(path)) {
             assertThat(TokenText.continuing(tokenizer).add(SPACED_B)).isEqualTo(" b");
             assertThat(TokenText.continuing(tokenizer).add(B)).isEqualTo("b");
         }
     }
 
     private List<String> pieces(int... ids) throws IOException {
-        Path place = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
+        Path path = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
         List<String> pieces = new ArrayList<>();
-        try (Tokenizer tokenizer = Tokenizer.open(place)) {
+        try (Tokenizer tokenizer = Tokenizer.open(path)) {
             TextStream stream = new TextStream(tokenizer, pieces::add);
             for (int id : ids) {
                 stream.onToken(new Completion.Token(id, Optional.empty()));
             }
-            stream.end();
+            stream.flush();
             assertThat(String.join("", pieces)).isEqualTo(tokenizer.decode(ids, true));
         }
         return pieces;

@@ -22,7 +22,7 @@ class SampleJournalTest {
             journal.add("cmmlu_virology", sample(0, "q0"));
         }
         try (SampleJournal journal = SampleJournal.open(results, "a1")) {
-            assertThat(journal.found()).isEqualTo(2);
+            assertThat(journal.initialSize()).isEqualTo(2);
             assertThat(journal.find("cmmlu_arts", 0, "p0").orElseThrow())
                     .hasToString(sample(0, "p0").toString());
             assertThat(journal.find("cmmlu_arts", 0, "another prompt")).isEmpty();
@@ -30,7 +30,7 @@ class SampleJournalTest {
             assertThat(journal.find("cmmlu_virology", 0, "q0")).isPresent();
         }
         try (SampleJournal other = SampleJournal.open(results, "b2")) {
-            assertThat(other.found()).isZero();
+            assertThat(other.initialSize()).isZero();
         }
     }
 
@@ -43,7 +43,7 @@ class SampleJournalTest {
         Files.writeString(file, "{\"task\":\"t\",\"sample\":{\"doc_id\":1,\"pro", StandardOpenOption.APPEND);
 
         try (SampleJournal journal = SampleJournal.open(results, "a1")) {
-            assertThat(journal.found()).isEqualTo(1);
+            assertThat(journal.initialSize()).isEqualTo(1);
             journal.add("t", sample(1, "p1"));
         }
         try (SampleJournal journal = SampleJournal.open(results, "a1")) {

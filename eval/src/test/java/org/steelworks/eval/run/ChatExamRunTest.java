@@ -55,7 +55,7 @@ class ChatExamRunTest {
 
     private EvalSpec spec(EvalTask task) {
         return EvalSpec.of(model, List.of(task), data, folder.resolve("out"))
-                .withAsking(new PromptOptions(true, false, true));
+                .withPromptOptions(new PromptOptions(true, false, true));
     }
 
     private static List<JsonNode> lines(Path file) throws IOException {
@@ -67,7 +67,7 @@ class ChatExamRunTest {
     }
 
     @Test
-    void everyVerdictCanBeChecked() throws IOException {
+    void shouldRecordEnoughToReproduceEachVerdict() throws IOException {
         write("ceval/val/law_val.csv", "id,question,A,B,C,D,answer\n0,水是____。,1,2,3,4,B\n1,火是____。,1,2,3,4,A\n");
         write("ceval/val/logic_val.csv", "id,question,A,B,C,D,answer\n0,木,1,2,3,4,C\n");
 
@@ -78,13 +78,13 @@ class ChatExamRunTest {
                 .extracting(TaskScore.Group::name)
                 .containsExactly("ceval_chat", "ceval_chat_humanities");
         for (int subject = 0; subject < 2; subject++) {
-            double right = 0;
+            double correct = 0;
             List<JsonNode> lines = lines(report.samples().get(subject));
             for (JsonNode line : lines) {
                 ChoiceItem item =
                         new ChoiceItem("", line.path("doc").path("Question").asText(), List.of("1", "2", "3", "4"), 0);
                 String response = line.path("resps").path(0).path(0).asText();
-                assertThat(ChoiceExam.CEVAL.answer(response, item, false).answer())
+                assertThat(ChoiceExam.CEVAL.extractAnswer(response, item, false).answer())
                         .isEqualTo(line.path("prediction").asText());
                 assertThat(line.path("arguments")
                                 .path("gen_args_0")
@@ -94,16 +94,16 @@ class ChatExamRunTest {
                 assertThat(line.path("rule").asText()).isNotEmpty();
                 assertThat(line.path("acc").asDouble())
                         .isEqualTo(line.path("prediction").equals(line.path("target")) ? 1 : 0);
-                right += line.path("acc").asDouble();
+                correct += line.path("acc").asDouble();
             }
             assertThat(report.tasks().get(subject).metrics())
-                    .containsEntry("acc", right / lines.size())
+                    .containsEntry("acc", correct / lines.size())
                     .containsKeys("no_answer", "cut_off");
         }
     }
 
     @Test
-    void resumingAndSharingOutGiveTheSameLinesInOrder() throws IOException {
+    void shouldProduceTheSameLinesWhenResumedOrDistributed() throws IOException {
         StringBuilder rows = new StringBuilder();
         for (int i = 0; i < 20; i++) {
             // a longer question leaves less room, so its answer ends earlier
@@ -111,13 +111,13 @@ class ChatExamRunTest {
         }
         write("gsm8k/test.jsonl", rows.toString());
         EvalSpec spec = spec(EvalTask.GSM8K);
-        List<JsonNode> alone = new ArrayList<>();
-        List<JsonNode> together = new ArrayList<>();
+        List<JsonNode> unbatched = new ArrayList<>();
+        List<JsonNode> batched = new ArrayList<>();
         EvalRun.open(spec, evaluation -> {
             for (int i = 0; i < 20; i++) {
-                evaluation.compute(Gsm8kRun.NAME, i, i + 1L, (line, sample) -> alone.add(line));
+                evaluation.compute(Gsm8kRun.NAME, i, i + 1L, (line, sample) -> unbatched.add(line));
             }
-            evaluation.compute(Gsm8kRun.NAME, 0, 20, (line, sample) -> together.add(line));
+            evaluation.compute(Gsm8kRun.NAME, 0, 20, (line, sample) -> batched.add(line));
         });
         AtomicBoolean stop = new AtomicBoolean();
         assertThatThrownBy(() -> EvalRun.run(spec, (task, done, total) -> stop.set(done >= 3), stop::get))
@@ -125,9 +125,9 @@ class ChatExamRunTest {
 
         ScoreReport report = EvalRun.run(spec, EvalListener.NONE);
 
-        assertThat(together).isEqualTo(alone);
+        assertThat(batched).isEqualTo(unbatched);
         assertThat(report.resumed()).isBetween(3L, 19L);
-        assertThat(lines(report.samples().get(0))).containsExactlyElementsOf(JSON.readTree(alone.toString()));
+        assertThat(lines(report.samples().get(0))).containsExactlyElementsOf(JSON.readTree(unbatched.toString()));
     }
 
     /** The same question is read without a header, with numeric answers, from TSV and from gzip. */
@@ -140,10 +140,10 @@ class ChatExamRunTest {
                 "{\"question\":\"Which one?\",\"choices\":[\"w\",\"x\",\"y\",\"z\"],\"answer\":2}\n");
         write("d/test/anatomy_test.csv", "question,choice0,choice1,choice2,choice3,answer\nWhich one?,w,x,y,z,2\n");
         List<String> hashes = new ArrayList<>();
-        for (String one : List.of("a", "b", "c", "d")) {
+        for (String layout : List.of("a", "b", "c", "d")) {
             ScoreReport report = EvalRun.run(
-                    EvalSpec.of(model, List.of(EvalTask.MMLU), data.resolve(one), folder.resolve(one))
-                            .withAsking(new PromptOptions(false, false, true)),
+                    EvalSpec.of(model, List.of(EvalTask.MMLU), data.resolve(layout), folder.resolve(layout))
+                            .withPromptOptions(new PromptOptions(false, false, true)),
                     EvalListener.NONE);
             hashes.add(lines(report.samples().get(0)).get(0).path("doc_hash").asText());
         }
@@ -151,17 +151,17 @@ class ChatExamRunTest {
     }
 
     @Test
-    void missingSubjectsAndWrongAnswersAreNamed() throws IOException {
+    void shouldReportMissingSubjectsAndInvalidAnswers() throws IOException {
         write("ceval/val/law_val.csv", "id,question,A,B,C,D,answer\n0,水,1,2,3,4,E\n");
 
-        assertThatThrownBy(() -> EvalRun.run(spec(EvalTask.CEVAL).withAsking(PromptOptions.USUAL), EvalListener.NONE))
+        assertThatThrownBy(() -> EvalRun.run(spec(EvalTask.CEVAL).withPromptOptions(PromptOptions.DEFAULT), EvalListener.NONE))
                 .hasMessageContaining("51 of 52 subjects of ceval are missing, such as accountant");
         assertThatThrownBy(() -> EvalRun.run(spec(EvalTask.CEVAL), EvalListener.NONE))
                 .hasMessageContaining("law_val.csv, line 2: the answer is 'E'");
     }
 
     @Test
-    void aQuestionThatIsTooLongLosesItsBeginningAndTheSampleSaysSo() throws IOException {
+    void shouldTruncateALongQuestionAndRecordIt() throws IOException {
         write("cmmlu/test/arts.csv", ",Question,A,B,C,D,Answer\n0," + "长".repeat(300) + "尾巴,1,2,3,4,B\n");
 
         ScoreReport report = EvalRun.run(spec(EvalTask.CMMLU), EvalListener.NONE);
@@ -174,7 +174,7 @@ class ChatExamRunTest {
     }
 
     @Test
-    void wordProblemsAreRightWhereTheirLastNumberIs() throws IOException {
+    void shouldBuildFewShotGsm8kPrompts() throws IOException {
         write("gsm8k/test.jsonl", "{\"question\":\"2 + 2?\",\"answer\":\"It is four.\\n#### 4\"}\n");
         write("gsm8k/train.jsonl", "{\"question\":\"1 + 1?\",\"answer\":\"Two.\\n#### 2\"}\n");
 

@@ -50,10 +50,10 @@ class ClozeRunTest {
         return JSON.readTree(Files.readAllLines(report.samples().get(task)).get(sample));
     }
 
-    private static String asked(JsonNode line) {
-        JsonNode right =
+    private static String goldRequest(JsonNode line) {
+        JsonNode gold =
                 line.path("arguments").path("gen_args_" + line.path("target").asText());
-        return right.path("arg_0").asText() + "|" + right.path("arg_1").asText();
+        return gold.path("arg_0").asText() + "|" + gold.path("arg_1").asText();
     }
 
     @Test
@@ -85,7 +85,7 @@ class ClozeRunTest {
 
         List<String> prompts = new ArrayList<>();
         for (int task = 0; task < 6; task++) {
-            prompts.add(asked(line(report, task, 0)));
+            prompts.add(goldRequest(line(report, task, 0)));
         }
         assertThat(prompts)
                 .containsExactly(
@@ -124,20 +124,20 @@ class ClozeRunTest {
         EvalSpec stopped = spec("stopped", EvalTask.PIQA).withFewShot(2);
         AtomicBoolean stop = new AtomicBoolean();
 
-        ScoreReport whole = run(spec("whole", EvalTask.PIQA).withFewShot(2));
+        ScoreReport uninterrupted = run(spec("whole", EvalTask.PIQA).withFewShot(2));
         assertThatThrownBy(() -> EvalRun.run(stopped, (task, done, total) -> stop.set(true), stop::get))
                 .isInstanceOf(EvalStopped.class);
         ScoreReport resumed = run(stopped);
 
-        assertThat(asked(line(whole, 0, 1)))
+        assertThat(goldRequest(line(uninterrupted, 0, 1)))
                 .isEqualTo("Question: g1\nAnswer: b\n\nQuestion: g0\nAnswer: b\n\nQuestion: g21\nAnswer:| b");
         assertThat(resumed.resumed()).isEqualTo(1);
         assertThat(resumed.samples().get(0))
-                .hasSameTextualContentAs(whole.samples().get(0));
+                .hasSameTextualContentAs(uninterrupted.samples().get(0));
     }
 
     @Test
-    void unusableDataAreRefusedWithTheirPlace() throws IOException {
+    void shouldRejectInvalidDataWithItsLocation() throws IOException {
         write("test.jsonl", ARC);
         write("piqa/valid.jsonl", "{'goal': 'g', 'sol1': 'a', 'sol2': 'b'}");
         write("winogrande/dev.jsonl", "{'sentence': 'no gap', 'option1': 'a', 'option2': 'b', 'answer': '1'}");

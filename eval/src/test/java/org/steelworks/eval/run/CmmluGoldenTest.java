@@ -35,7 +35,7 @@ class CmmluGoldenTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_senet", "softmoe_v1_raw", "softmoe_v2_senet", "softmoe_v3_senet"})
-    void lettersOfTheOriginal(String variant) throws IOException {
+    void shouldMatchSteelLlmLetterScores(String variant) throws IOException {
         JsonNode manifest = json("model/cmmlu/manifest.json").path("tolerances");
         double logitBound = manifest.path("choice_logits").path("atol").asDouble();
         double softmaxBound = manifest.path("softmax").path("atol").asDouble();
@@ -53,24 +53,24 @@ class CmmluGoldenTest {
 
                 JsonNode prompt = expected.get(i);
                 assertThat(chosen).isEqualTo(prompt.path("pred").asText());
-                double all = scores.stream()
+                double totalProbability = scores.stream()
                         .mapToDouble(score -> Math.exp(score.logProb()))
                         .sum();
                 for (int letter = 0; letter < letters.size(); letter++) {
                     assertThat((double) scores.get(letter).logit())
                             .isCloseTo(prompt.path("choice_logits").get(letter).asDouble(), within(logitBound));
-                    assertThat(Math.exp(scores.get(letter).logProb()) / all)
+                    assertThat(Math.exp(scores.get(letter).logProb()) / totalProbability)
                             .isCloseTo(prompt.path("softmax").get(letter).asDouble(), within(softmaxBound));
                 }
-                String right = golden.path("answers").get(i).asText();
-                assertThat(chosen.equals(right))
+                String correct = golden.path("answers").get(i).asText();
+                assertThat(chosen.equals(correct))
                         .isEqualTo(prompt.path("correct").asBoolean());
             }
         }
     }
 
     @Test
-    void promptsOfTheOriginal() throws IOException {
+    void shouldMatchSteelLlmPrompts() throws IOException {
         JsonNode golden = json("model/cmmlu/prompt_texts.json");
         List<ChoiceItem> examples = items(golden.path("dev"));
         List<ChoiceItem> questions = items(golden.path("test"));

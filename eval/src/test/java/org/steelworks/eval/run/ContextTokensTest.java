@@ -20,9 +20,9 @@ class ContextTokensTest {
     private Path folder;
 
     @Test
-    void spacesAtTheEndBelongToWhatFollows() throws IOException {
-        try (Tokenizer words = Tokenizer.open(TinyModel.writeTokenizer(folder))) {
-            ContextTokens tokens = ContextTokens.of("is: \n", List.of("A", " B"), words);
+    void shouldMoveTrailingWhitespaceToTheContinuation() throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(TinyModel.writeTokenizer(folder))) {
+            ContextTokens tokens = ContextTokens.of("is: \n", List.of("A", " B"), tokenizer);
 
             assertThat(tokens.context()).containsExactly('i', 's', ':');
             assertThat(tokens.continuations().get(0)).containsExactly(' ', '\n', 'A');
@@ -32,9 +32,9 @@ class ContextTokensTest {
 
     @Test
     void aLetterWithItsSpaceMayBeOneToken() throws IOException {
-        Path place = SpacedTokenizer.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
-        try (Tokenizer words = Tokenizer.open(place)) {
-            ContextTokens tokens = ContextTokens.of(":", List.of(" A"), words);
+        Path path = SpacedTokenizer.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
+        try (Tokenizer tokenizer = Tokenizer.open(path)) {
+            ContextTokens tokens = ContextTokens.of(":", List.of(" A"), tokenizer);
 
             assertThat(tokens.context()).containsExactly(FIRST + 1, FIRST + 3);
             assertThat(tokens.continuations().get(0)).containsExactly(FIRST + 2);
@@ -43,10 +43,10 @@ class ContextTokensTest {
 
     @Test
     void theContextAloneGetsTheBosToken() throws IOException {
-        Path place = SpacedTokenizer.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
-        Files.writeString(place.resolve("tokenizer_config.json"), "{\"tokenizer_class\": \"LlamaTokenizer\"}");
-        try (Tokenizer words = Tokenizer.open(place)) {
-            ContextTokens tokens = ContextTokens.of(":", List.of(" A"), words);
+        Path path = SpacedTokenizer.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
+        Files.writeString(path.resolve("tokenizer_config.json"), "{\"tokenizer_class\": \"LlamaTokenizer\"}");
+        try (Tokenizer tokenizer = Tokenizer.open(path)) {
+            ContextTokens tokens = ContextTokens.of(":", List.of(" A"), tokenizer);
 
             assertThat(tokens.context()).containsExactly(1, FIRST + 1, FIRST + 3);
             assertThat(tokens.continuations().get(0)).containsExactly(FIRST + 2);
@@ -54,10 +54,10 @@ class ContextTokensTest {
     }
 
     @Test
-    void nothingLeftForALetterIsRefused() throws IOException {
-        Path place = SpacedTokenizer.write(folder, List.of("A", "\u2581", ":", ":A"));
-        try (Tokenizer words = Tokenizer.open(place)) {
-            assertThatThrownBy(() -> ContextTokens.of(":", List.of("A"), words))
+    void shouldRejectAContinuationThatMergesIntoTheContext() throws IOException {
+        Path path = SpacedTokenizer.write(folder, List.of("A", "\u2581", ":", ":A"));
+        try (Tokenizer tokenizer = Tokenizer.open(path)) {
+            assertThatThrownBy(() -> ContextTokens.of(":", List.of("A"), tokenizer))
                     .hasMessageContaining("merges 'A' with the end of the question, ':'");
         }
     }

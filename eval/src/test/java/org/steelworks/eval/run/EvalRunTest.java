@@ -40,9 +40,9 @@ class EvalRunTest {
     @BeforeEach
     void prepare() throws IOException {
         Path model = TinyModel.write(folder.resolve("model"));
-        Path exam = TinyExam.write(folder.resolve("data/cmmlu"));
-        spec = EvalSpec.of(model, List.of(EvalTask.CMMLU), exam.getParent(), folder.resolve("out"))
-                .withAsking(new PromptOptions(false, false, true));
+        Path benchmark = TinyExam.write(folder.resolve("data/cmmlu"));
+        spec = EvalSpec.of(model, List.of(EvalTask.CMMLU), benchmark.getParent(), folder.resolve("out"))
+                .withPromptOptions(new PromptOptions(false, false, true));
     }
 
     @Test
@@ -53,14 +53,14 @@ class EvalRunTest {
         assertThat(report.tasks()).extracting(TaskScore::samples).containsExactly(5L, 3L);
         double sum = 0;
         for (int i = 0; i < 2; i++) {
-            double right = 0;
+            double correct = 0;
             List<JsonNode> lines = lines(report.samples().get(i));
             for (JsonNode line : lines) {
                 boolean agrees = line.path("prediction").equals(line.path("target"));
                 assertThat(line.path("acc").asDouble()).isEqualTo(agrees ? 1 : 0);
-                right += line.path("acc").asDouble();
+                correct += line.path("acc").asDouble();
             }
-            double accuracy = right / lines.size();
+            double accuracy = correct / lines.size();
             assertThat(report.tasks().get(i).metrics().get("acc")).isEqualTo(accuracy);
             sum += accuracy;
         }
@@ -71,7 +71,7 @@ class EvalRunTest {
     }
 
     @Test
-    void filesHaveTheLayoutOfTheHarness() throws IOException {
+    void shouldWriteFilesInLmEvalLayout() throws IOException {
         ScoreReport report = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
 
         assertThat(report.results().getFileName()).hasToString("results_2026-03-01T12-00-00.000000.json");
@@ -113,8 +113,8 @@ class EvalRunTest {
     }
 
     @Test
-    void aStoppedEvaluationGoesOnToTheSameScores() throws IOException {
-        ScoreReport whole = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
+    void shouldResumeWithTheSameScores() throws IOException {
+        ScoreReport uninterrupted = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
         EvalSpec other = new EvalSpec(
                 spec.model(),
                 null,
@@ -125,20 +125,20 @@ class EvalRunTest {
                 0,
                 List.of(),
                 ModelDevice.cpu(1),
-                spec.asking());
+                spec.promptOptions());
         AtomicInteger done = new AtomicInteger();
         EvalListener counting = (task, count, total) -> done.set((int) count);
 
         assertThatThrownBy(() -> EvalRun.run(other, counting, () -> done.get() >= 6, NOON))
                 .isInstanceOf(EvalStopped.class)
                 .hasMessageContaining("after 6 of 8 samples");
-        ScoreReport rest = EvalRun.run(other, EvalListener.NONE, () -> false, NOON);
+        ScoreReport resumed = EvalRun.run(other, EvalListener.NONE, () -> false, NOON);
 
-        assertThat(rest.resumed()).isEqualTo(6);
-        assertThat(rest.tasks()).isEqualTo(whole.tasks());
-        for (int i = 0; i < whole.samples().size(); i++) {
-            assertThat(rest.samples().get(i))
-                    .hasSameTextualContentAs(whole.samples().get(i));
+        assertThat(resumed.resumed()).isEqualTo(6);
+        assertThat(resumed.tasks()).isEqualTo(uninterrupted.tasks());
+        for (int i = 0; i < uninterrupted.samples().size(); i++) {
+            assertThat(resumed.samples().get(i))
+                    .hasSameTextualContentAs(uninterrupted.samples().get(i));
         }
         try (Stream<Path> journals = Files.list(folder.resolve("stopped/.journal"))) {
             assertThat(journals).isEmpty();
@@ -176,9 +176,9 @@ class EvalRunTest {
     }
 
     @Test
-    void aSubjectOfOnesOwnCountsForTheWholeAlone() throws IOException {
-        Path exam = spec.data().resolve("cmmlu/test");
-        Files.move(exam.resolve("virology.csv"), exam.resolve("alchemy.csv"));
+    void shouldCountACustomSubjectOnlyInTheOverallScore() throws IOException {
+        Path benchmark = spec.data().resolve("cmmlu/test");
+        Files.move(benchmark.resolve("virology.csv"), benchmark.resolve("alchemy.csv"));
 
         ScoreReport report = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
 
@@ -190,7 +190,7 @@ class EvalRunTest {
     }
 
     @Test
-    void promptsPassTheCleaningOperators() throws IOException {
+    void shouldApplyPromptMappers() throws IOException {
         List<String> mappers = List.of("fix_unicode_mapper", "punctuation_normalization_mapper");
         ScoreReport report = EvalRun.run(spec.withPromptMappers(mappers), EvalListener.NONE, () -> false, NOON);
 
@@ -211,15 +211,15 @@ class EvalRunTest {
     }
 
     @Test
-    void dataNameTheCleaningOperatorsOfTheirPrompts() throws IOException {
+    void shouldReadPromptMappersFromTheDataFolder() throws IOException {
         Path prompts = spec.data().resolve("cmmlu/prompts.json");
         Files.writeString(prompts, "{\"prompt_mappers\": [\"punctuation_normalization_mapper\"]}");
 
-        ScoreReport asTheySay = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
+        ScoreReport withDataMappers = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
 
-        assertThat(lines(asTheySay.samples().get(0)).get(0).path("arguments").toString())
+        assertThat(lines(withDataMappers.samples().get(0)).get(0).path("arguments").toString())
                 .contains("答案是:");
-        assertThat(asTheySay.notes()).singleElement().asString().contains("punctuation_normalization_mapper");
+        assertThat(withDataMappers.notes()).singleElement().asString().contains("punctuation_normalization_mapper");
         ScoreReport plain = EvalRun.run(spec.withPromptMappers(List.of()), EvalListener.NONE, () -> false, NOON);
         assertThat(lines(plain.samples().get(0)).get(0).path("arguments").toString())
                 .contains("答案是：");
@@ -229,9 +229,9 @@ class EvalRunTest {
     }
 
     @Test
-    void perplexityIsTheLossOfTheOriginal() throws IOException {
+    void shouldMatchSteelLlmLossInPerplexity() throws IOException {
         TinyShards shards = TinyShards.write(folder.resolve("shards"));
-        EvalSpec wanted = new EvalSpec(
+        EvalSpec perplexitySpec = new EvalSpec(
                 TinyShards.model(folder.resolve("bare")),
                 null,
                 List.of(EvalTask.PERPLEXITY),
@@ -241,9 +241,9 @@ class EvalRunTest {
                 0,
                 List.of(),
                 ModelDevice.cpu(1),
-                PromptOptions.USUAL);
+                PromptOptions.DEFAULT);
 
-        TaskScore score = EvalRun.run(wanted, EvalListener.NONE, () -> false, NOON)
+        TaskScore score = EvalRun.run(perplexitySpec, EvalListener.NONE, () -> false, NOON)
                 .tasks()
                 .get(0);
 
@@ -257,14 +257,14 @@ class EvalRunTest {
     @Test
     void shardsOfAnotherTokenizerAreRefused() throws IOException {
         TinyShards.write(folder.resolve("shards"));
-        EvalSpec wanted = EvalSpec.of(
+        EvalSpec perplexitySpec = EvalSpec.of(
                 spec.model(), List.of(EvalTask.PERPLEXITY), folder.resolve("shards"), folder.resolve("out"));
-        assertThatThrownBy(() -> EvalRun.run(wanted, EvalListener.NONE))
+        assertThatThrownBy(() -> EvalRun.run(perplexitySpec, EvalListener.NONE))
                 .hasMessageContaining("packed with the tokenizer");
     }
 
     @Test
-    void missingDataAreNamed() {
+    void shouldReportMissingData() {
         EvalSpec nowhere = EvalSpec.of(spec.model(), spec.tasks(), folder.resolve("nowhere"), spec.out());
         assertThatThrownBy(() -> EvalRun.run(nowhere, EvalListener.NONE))
                 .isInstanceOf(NoSuchFileException.class)
@@ -294,10 +294,10 @@ class EvalRunTest {
         assertThat(prompt).startsWith("题目：长").contains("长尾\nA. 1");
         assertThat(lines.get(6).path("question_cut").asInt())
                 .isEqualTo(300 - (int) prompt.chars().filter(c -> c == '长').count());
-        JsonNode about =
+        JsonNode config =
                 JSON.readTree(report.results().toFile()).path("configs").path("cmmlu_arts");
-        assertThat(about.path("samples_with_fewer_examples").asInt()).isEqualTo(2);
-        assertThat(about.path("samples_cut").asInt()).isEqualTo(1);
+        assertThat(config.path("samples_with_fewer_examples").asInt()).isEqualTo(2);
+        assertThat(config.path("samples_cut").asInt()).isEqualTo(1);
         assertThat(report.notes())
                 .singleElement()
                 .asString()
@@ -305,7 +305,7 @@ class EvalRunTest {
     }
 
     @Test
-    void optionsThatTheModelCannotReadLoseTheirEnds() throws IOException {
+    void shouldTruncateOptionsThatExceedTheContext() throws IOException {
         Path arts = spec.data().resolve("cmmlu/test/arts.csv");
         Files.writeString(arts, Files.readString(arts) + "5,水," + "长".repeat(90) + ",2,3,4,A\n");
 

@@ -51,7 +51,7 @@ class HumanEvalRunTest {
     private ScoreReport evaluate(EvalTask... tasks) throws IOException {
         return EvalRun.run(
                 EvalSpec.of(model, List.of(tasks), data.getParent(), folder.resolve("out"))
-                        .withAsking(new PromptOptions(true, false, true)),
+                        .withPromptOptions(new PromptOptions(true, false, true)),
                 EvalListener.NONE);
     }
 
@@ -59,7 +59,7 @@ class HumanEvalRunTest {
         return (ObjectNode) JSON.readTree(Files.readAllLines(samples).get(number));
     }
 
-    private static void answer(Path samples, String response) throws IOException {
+    private static void replaceAnswer(Path samples, String response) throws IOException {
         ObjectNode line = line(samples, 0);
         line.putArray("resps").addArray().add(response);
         List<String> lines = Files.readAllLines(samples);
@@ -68,7 +68,7 @@ class HumanEvalRunTest {
     }
 
     @Test
-    void everySampleSaysWhatWasRunAndWhatBecameOfIt() throws IOException {
+    void shouldRecordThePromptAndVerdictOfEachSample() throws IOException {
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(data.resolve("HumanEval.jsonl.gz")))) {
             out.write((problem("t/0", "    return n + 1\n") + problem("t/1", "    return 1 + n\n"))
                     .getBytes(StandardCharsets.UTF_8));
@@ -86,7 +86,7 @@ class HumanEvalRunTest {
     }
 
     @Test
-    void solutionsThatDoNotPassAreNamedAndNoModelIsAsked() throws IOException {
+    void shouldReportFailingReferenceSolutionsBeforeGenerating() throws IOException {
         Files.writeString(
                 data.resolve("HumanEval.jsonl"),
                 problem("t/0", "    return n + 1\n") + problem("t/1", "    return n\n"));
@@ -99,7 +99,7 @@ class HumanEvalRunTest {
     }
 
     @Test
-    void linesThatAreNoProblemsAreNamed() throws IOException {
+    void shouldReportInvalidProblems() throws IOException {
         assertThatThrownBy(() -> evaluate(EvalTask.HUMANEVAL))
                 .hasMessageContaining("HumanEval.jsonl: there is no such file");
         Files.writeString(
@@ -115,13 +115,13 @@ class HumanEvalRunTest {
     @Test
     void savedAnswersAreScoredAgainWithoutTheModel() throws IOException {
         Files.writeString(data.resolve("HumanEval.jsonl"), problem("t/0", "    return n + 1\n"));
-        Path exams = data.getParent();
-        Files.writeString(exams.resolve("test.jsonl"), "{\"question\":\"2 + 2?\",\"answer\":\"#### 4\"}\n");
-        Files.createDirectories(exams.resolve("ceval/val"));
+        Path benchmarks = data.getParent();
+        Files.writeString(benchmarks.resolve("test.jsonl"), "{\"question\":\"2 + 2?\",\"answer\":\"#### 4\"}\n");
+        Files.createDirectories(benchmarks.resolve("ceval/val"));
         Files.writeString(
-                exams.resolve("ceval/val/law_val.csv"), "id,question,A,B,C,D,answer\n0,水,1,2,3,4,C\n1,木,1,2,3,4,A\n");
-        Files.createDirectories(exams.resolve("cmmlu/test"));
-        Files.writeString(exams.resolve("cmmlu/test/arts.csv"), ",Question,A,B,C,D,Answer\n0,火,1,2,3,4,B\n");
+                benchmarks.resolve("ceval/val/law_val.csv"), "id,question,A,B,C,D,answer\n0,水,1,2,3,4,C\n1,木,1,2,3,4,A\n");
+        Files.createDirectories(benchmarks.resolve("cmmlu/test"));
+        Files.writeString(benchmarks.resolve("cmmlu/test/arts.csv"), ",Question,A,B,C,D,Answer\n0,火,1,2,3,4,B\n");
         ScoreReport first = evaluate(EvalTask.HUMANEVAL, EvalTask.GSM8K, EvalTask.CEVAL, EvalTask.CMMLU);
         Files.move(model, folder.resolve("gone"));
 
@@ -135,10 +135,10 @@ class HumanEvalRunTest {
                     .hasSameTextualContentAs(first.samples().get(task));
         }
 
-        answer(same.samples().get(0), "Sure!\n```python\ndef grow(n):\n    return 1 + n\n```\n");
-        answer(same.samples().get(1), "2 + 2 = 4.");
-        answer(same.samples().get(2), "答案是C。");
-        answer(same.samples().get(3), "B");
+        replaceAnswer(same.samples().get(0), "Sure!\n```python\ndef grow(n):\n    return 1 + n\n```\n");
+        replaceAnswer(same.samples().get(1), "2 + 2 = 4.");
+        replaceAnswer(same.samples().get(2), "答案是C。");
+        replaceAnswer(same.samples().get(3), "B");
         ScoreReport better = RescoreRun.run(same.results().getParent());
 
         assertThat(better.headline())
@@ -151,7 +151,7 @@ class HumanEvalRunTest {
     }
 
     @Test
-    void foldersWithoutAnswersAreNamed() throws IOException {
+    void shouldReportFoldersWithoutAnswers() throws IOException {
         assertThatThrownBy(() -> RescoreRun.run(folder.resolve("nowhere")))
                 .hasMessageContaining("there is no such folder");
         assertThatThrownBy(() -> RescoreRun.run(folder)).hasMessageContaining("holds no results_TIME.json");

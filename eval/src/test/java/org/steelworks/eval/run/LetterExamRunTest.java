@@ -49,10 +49,10 @@ class LetterExamRunTest {
         Files.writeString(file, text);
     }
 
-    private ScoreReport run(EvalTask task, PromptOptions asking, int examples) throws IOException {
+    private ScoreReport run(EvalTask task, PromptOptions options, int examples) throws IOException {
         return EvalRun.run(
                 EvalSpec.of(model, List.of(task), data, folder.resolve("out"))
-                        .withAsking(asking)
+                        .withPromptOptions(options)
                         .withFewShot(examples),
                 EvalListener.NONE);
     }
@@ -62,23 +62,23 @@ class LetterExamRunTest {
     }
 
     @Test
-    void resultsSayHowTheHarnessAsks() throws IOException {
+    void shouldRecordLmEvalPromptsAndSettings() throws IOException {
         TinyExam.write(data);
 
         ScoreReport report = run(EvalTask.CMMLU, LM_EVAL, 1);
 
         assertThat(report.headline()).containsOnlyKeys("cmmlu");
         JsonNode sample = line(report.samples().get(0), 3);
-        JsonNode asked = sample.path("arguments").path("gen_args_2");
-        assertThat(asked.path("arg_0").asText())
+        JsonNode request = sample.path("arguments").path("gen_args_2");
+        assertThat(request.path("arg_0").asText())
                 .isEqualTo("以下是关于艺术学的单项选择题，请直接给出正确答案的选项。\n\n日\nA. 1\nB. 2\nC. 3\nD. 4\n答案： A\n\n"
                         + "水\nA. 1\nB. 2\nC. 3\nD. 4\n答案：");
-        assertThat(asked.path("arg_1").asText()).isEqualTo(" C");
+        assertThat(request.path("arg_1").asText()).isEqualTo(" C");
         JsonNode results = JSON.readTree(report.results().toFile());
-        JsonNode about = results.path("configs").path("cmmlu_arts");
-        assertThat(about.path("style").asText()).isEqualTo("lm-eval");
-        assertThat(about.path("split").asText()).isEqualTo("test");
-        assertThat(about.path("num_fewshot").asInt()).isEqualTo(1);
+        JsonNode config = results.path("configs").path("cmmlu_arts");
+        assertThat(config.path("style").asText()).isEqualTo("lm-eval");
+        assertThat(config.path("split").asText()).isEqualTo("test");
+        assertThat(config.path("num_fewshot").asInt()).isEqualTo(1);
         assertThat(results.path("versions").path("cmmlu_arts").asDouble()).isEqualTo(1);
         assertThat(results.path("coverage").path("cmmlu").asText()).isEqualTo("2 of 67 subjects");
         String first = line(report.samples().get(0), 0)
@@ -87,12 +87,12 @@ class LetterExamRunTest {
                 .path("arg_0")
                 .asText();
         byte[] bytes = first.getBytes(StandardCharsets.UTF_8);
-        assertThat(about.path("first_prompt_ids")).hasSize(bytes.length);
-        assertThat(about.path("first_prompt_ids").get(1).asInt()).isEqualTo(bytes[1] & 0xFF);
+        assertThat(config.path("first_prompt_ids")).hasSize(bytes.length);
+        assertThat(config.path("first_prompt_ids").get(1).asInt()).isEqualTo(bytes[1] & 0xFF);
     }
 
     @Test
-    void cevalByLettersIsSaidByAUser() throws IOException {
+    void shouldWrapCevalLetterPromptsInAUserMessage() throws IOException {
         write("val/law_val.csv", HEADER + "0,水,1,2,3,4,B\n1,火,1,2,3,4,A\n");
 
         ScoreReport report = run(EvalTask.CEVAL, new PromptOptions(false, true, false, true, Style.ORIGINAL, ""), 0);
@@ -102,12 +102,12 @@ class LetterExamRunTest {
                 .path("configs")
                 .path("ceval_law")
                 .path("first_prompt_ids");
-        int[] read = new int[ids.size()];
-        for (int i = 0; i < read.length; i++) {
-            read[i] = ids.get(i).asInt();
+        int[] promptIds = new int[ids.size()];
+        for (int i = 0; i < promptIds.length; i++) {
+            promptIds[i] = ids.get(i).asInt();
         }
-        try (Tokenizer words = Tokenizer.open(model)) {
-            assertThat(words.decode(read, false))
+        try (Tokenizer tokenizer = Tokenizer.open(model)) {
+            assertThat(tokenizer.decode(promptIds, false))
                     .isEqualTo("<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n<|im_start|>user\n"
                             + "以下是一道单项选择题，请直接给出答案。水\nA. 1\nB. 2\nC. 3\nD. 4\n答案：<|im_end|>\n"
                             + "<|im_start|>assistant\n");
@@ -115,13 +115,13 @@ class LetterExamRunTest {
     }
 
     @Test
-    void secretAnswersAreHandedIn() throws IOException {
+    void shouldWriteASubmissionIfAnswersAreNotPublic() throws IOException {
         write("test/law_test.csv", "id,question,A,B,C,D\n0,水,1,2,3,4\n1,火,1,2,3,4\n");
         write("test/logic_test.csv", "id,question,A,B,C,D\n0,木,1,2,3,4\n");
         for (boolean letters : new boolean[] {true, false}) {
-            PromptOptions asking = new PromptOptions(false, letters, false, true, Style.ORIGINAL, "test");
+            PromptOptions options = new PromptOptions(false, letters, false, true, Style.ORIGINAL, "test");
 
-            ScoreReport report = run(EvalTask.CEVAL, asking, 0);
+            ScoreReport report = run(EvalTask.CEVAL, options, 0);
 
             assertThat(report.groups()).isEmpty();
             assertThat(report.headline()).isEmpty();
@@ -142,7 +142,7 @@ class LetterExamRunTest {
 
     /** Expected: lm-eval's pooled_sample_stderr for the samples 1 0 0 1 1 and 0 0 1. */
     @Test
-    void groupsOfTheHarnessCountQuestions() {
+    void shouldWeightLmEvalGroupsByQuestionCount() {
         Map<TaskScore, ExamPart> scores = new LinkedHashMap<>();
         scores.put(score("mmlu_anatomy", 0.6, 0.24494897427831783, 5), part("anatomy"));
         scores.put(score("mmlu_law", 1.0 / 3, 1.0 / 3, 3), part("international_law"));

@@ -20,47 +20,47 @@ class LetterTokensTest {
     private Path folder;
 
     @Test
-    void lettersOfATextsBeginningAreOthers() throws IOException {
-        try (Tokenizer words = spaced()) {
-            assertThat(words.encode("C")).as("with a space").containsExactly(A + 7);
-            assertThat(LetterTokens.behind(PROMPT, words)).containsExactly(A, A + 1, A + 2, A + 3);
+    void shouldNotUseTheSpacePrefixedLetterTokens() throws IOException {
+        try (Tokenizer tokenizer = spaced()) {
+            assertThat(tokenizer.encode("C")).as("with a space").containsExactly(A + 7);
+            assertThat(LetterTokens.after(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
         }
     }
 
     @Test
-    void aLetterThatMeltsIntoThePromptStandsForItself() throws IOException {
-        try (Tokenizer words = spaced("：", "：C")) {
-            assertThat(LetterTokens.behind(PROMPT, words)).containsExactly(A, A + 1, A + 2, A + 3);
+    void shouldUseTheStandaloneTokenIfALetterMergesWithThePrompt() throws IOException {
+        try (Tokenizer tokenizer = spaced("：", "：C")) {
+            assertThat(LetterTokens.after(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
         }
     }
 
     @Test
-    void bytesAreTheSameEverywhere() throws IOException {
-        try (Tokenizer words = Tokenizer.open(TinyModel.writeTokenizer(folder))) {
-            assertThat(LetterTokens.behind(PROMPT, words)).containsExactly('A', 'B', 'C', 'D');
+    void shouldUseByteIdsWithAByteLevelTokenizer() throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(TinyModel.writeTokenizer(folder))) {
+            assertThat(LetterTokens.after(PROMPT, tokenizer)).containsExactly('A', 'B', 'C', 'D');
         }
     }
 
     @Test
     void aLetterMayBeAByte() throws IOException {
-        Path place = SpacedTokenizer.write(folder, List.of("A", "B", "C", "\u2581"));
-        try (Tokenizer words = Tokenizer.open(place)) {
-            assertThat(LetterTokens.behind(PROMPT, words)).containsExactly(A, A + 1, A + 2, 3 + 'D');
+        Path path = SpacedTokenizer.write(folder, List.of("A", "B", "C", "\u2581"));
+        try (Tokenizer tokenizer = Tokenizer.open(path)) {
+            assertThat(LetterTokens.after(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, 3 + 'D');
         }
     }
 
     @Test
     void lettersFollowASpaceInThePlainFormat() throws IOException {
-        try (Tokenizer words = spaced("\u2581D")) {
-            assertThat(LetterTokens.inChat(words.encode("User: x\n\nAssistant:"), words))
+        try (Tokenizer tokenizer = spaced("\u2581D")) {
+            assertThat(LetterTokens.inChat(tokenizer.encode("User: x\n\nAssistant:"), tokenizer))
                     .containsExactly(A + 5, A + 6, A + 7, A + 8);
-            assertThat(LetterTokens.inChat(words.encode("assistant\n"), words)).containsExactly(A, A + 1, A + 2, A + 3);
+            assertThat(LetterTokens.inChat(tokenizer.encode("assistant\n"), tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
         }
     }
 
-    private Tokenizer spaced(String... more) throws IOException {
+    private Tokenizer spaced(String... extraPieces) throws IOException {
         List<String> pieces = new ArrayList<>(List.of("A", "B", "C", "D", "\u2581", "\u2581A", "\u2581B", "\u2581C"));
-        pieces.addAll(List.of(more));
+        pieces.addAll(List.of(extraPieces));
         return Tokenizer.open(SpacedTokenizer.write(folder, pieces));
     }
 }

@@ -93,7 +93,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void unusableRowsAreRefusedWithTheirPlace() {
+    void shouldRejectInvalidRowsWithTheirLocation() {
         assertThatThrownBy(() -> run(EvalTask.EXAMPLES, "a.jsonl", "{\"question\": \"why?\"}\n"))
                 .hasMessageContaining("line 1: it has no answer");
         assertThatThrownBy(() -> run(EvalTask.EXAMPLES, "b.csv", "question,answer\n" + "x".repeat(300) + ",y\n"))

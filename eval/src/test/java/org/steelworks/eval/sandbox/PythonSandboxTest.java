@@ -35,13 +35,13 @@ class PythonSandboxTest {
     @AfterEach
     void nothingIsLeftRunning() {
         // an exited orphan has no command, but counts as alive until process 1 reaps it
-        List<ProcessHandle> left = ProcessHandle.current().descendants().toList();
-        await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(left)
+        List<ProcessHandle> descendants = ProcessHandle.current().descendants().toList();
+        await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(descendants)
                 .allMatch(process -> process.info().command().isEmpty()));
     }
 
     /** Runs a program without the sandbox, as a control that shows that the test would detect an escape. */
-    private static int outside(String program) throws IOException, InterruptedException {
+    private static int runUnsandboxed(String program) throws IOException, InterruptedException {
         return new ProcessBuilder("/usr/bin/python3", "-c", program)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start()
@@ -49,7 +49,7 @@ class PythonSandboxTest {
     }
 
     @Test
-    void rightProgramsPassAndWrongOnesSayWhy() throws IOException {
+    void shouldPassCorrectProgramsAndExplainFailures() throws IOException {
         assertThat(sandbox.run("import math, re, collections\nprint(math.sqrt(4))\nassert 1 + 1 == 2")
                         .passed())
                 .isTrue();
@@ -80,13 +80,13 @@ class PythonSandboxTest {
             assertThat(sandbox.run(program).text()).startsWith("failed: PermissionError");
 
             assertThatThrownBy(listener::accept).isInstanceOf(SocketTimeoutException.class);
-            assertThat(outside(program)).isZero();
+            assertThat(runUnsandboxed(program)).isZero();
             listener.accept().close();
         }
     }
 
     @Test
-    void noFilesOfOthers() throws IOException, InterruptedException {
+    void shouldHideHostFiles() throws IOException, InterruptedException {
         Path home = Files.createDirectory(folder.resolve("home"));
         Path marker = Files.writeString(home.resolve("marker"), "secret");
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -99,11 +99,11 @@ class PythonSandboxTest {
                 .startsWith("failed: FileNotFoundError");
 
         assertThat(marker).hasContent("secret");
-        assertThat(outside(reads)).isZero();
+        assertThat(runUnsandboxed(reads)).isZero();
     }
 
     @Test
-    void itsOwnFolderIsEmptyEachTime() throws IOException {
+    void shouldStartWithAnEmptyWorkingFolder() throws IOException {
         String writes =
                 "import os\nassert os.listdir('.') == []\nopen('own', 'w').write('x')\nassert open('own').read() == 'x'";
 
@@ -113,7 +113,7 @@ class PythonSandboxTest {
     }
 
     @Test
-    void noProcessesOfOthersAndNoneOfItsOwn() throws IOException {
+    void shouldHideHostProcessesAndForbidNewOnes() throws IOException {
         Process victim = new ProcessBuilder("sleep", "60").start();
         try {
             String kills = "import os\nos.kill(%d, 9)".formatted(victim.pid());
@@ -130,47 +130,47 @@ class PythonSandboxTest {
     }
 
     @Test
-    void whoKillsTheParentKillsNobody() throws IOException {
+    void shouldIgnoreAKillOfTheParent() throws IOException {
         Verdict verdict = sandbox.run("import os\nos.kill(os.getppid(), 9)\nassert False, 'still there'");
 
         assertThat(verdict.text()).isEqualTo("failed: AssertionError: still there");
     }
 
     @Test
-    void threadsMayBeginButNotWithoutEnd() throws IOException {
-        String begins =
+    void shouldLimitThreads() throws IOException {
+        String startsThreads =
                 "import threading, time\nfor _ in range(%d): threading.Thread(target=time.sleep, args=(9,), daemon=True).start()";
 
-        assertThat(sandbox.run(begins.formatted(10)).passed()).isTrue();
-        assertThat(sandbox.run(begins.formatted(1000)).text())
+        assertThat(sandbox.run(startsThreads.formatted(10)).passed()).isTrue();
+        assertThat(sandbox.run(startsThreads.formatted(1000)).text())
                 .startsWith("failed: RuntimeError: can't start new thread");
     }
 
     @Test
-    void memoryEnds() throws IOException {
+    void shouldLimitMemory() throws IOException {
         assertThat(sandbox.run("kept = []\nwhile True: kept.append(bytes(10 ** 7))")
                         .text())
                 .startsWith("failed: MemoryError");
     }
 
     @Test
-    void diskEnds() throws IOException {
+    void shouldLimitDiskSpace() throws IOException {
         assertThat(sandbox.run("out = open('large', 'wb', 0)\nwhile True: assert out.write(bytes(10 ** 6)) == 10 ** 6")
                         .passed())
                 .isFalse();
-        for (String place : List.of("/", "/dev/", "/usr/lib/")) {
-            assertThat(sandbox.run("open('%snew-file', 'w')".formatted(place)).text())
+        for (String path : List.of("/", "/dev/", "/usr/lib/")) {
+            assertThat(sandbox.run("open('%snew-file', 'w')".formatted(path)).text())
                     .startsWith("failed: OSError");
         }
     }
 
     @Test
-    void timeEndsWhateverAProgramDoesWithIt() throws IOException {
+    void shouldEnforceTheTimeout() throws IOException {
         String catching = "while True:\n    try:\n        while True: pass\n    except BaseException: pass";
-        String deaf = "import signal, time\nsignal.signal(signal.SIGALRM, signal.SIG_IGN)\ntime.sleep(1000)";
+        String ignoresAlarm = "import signal, time\nsignal.signal(signal.SIGALRM, signal.SIG_IGN)\ntime.sleep(1000)";
 
         List<Verdict> verdicts =
-                sandbox.run(List.of("while True: print('x' * 1000)", "import time\ntime.sleep(1000)", catching, deaf));
+                sandbox.run(List.of("while True: print('x' * 1000)", "import time\ntime.sleep(1000)", catching, ignoresAlarm));
 
         assertThat(verdicts)
                 .extracting(Verdict::text)
@@ -178,7 +178,7 @@ class PythonSandboxTest {
     }
 
     @Test
-    void whatItWritesPastItsOutputIsBounded() throws IOException {
+    void shouldLimitOutputToRawDescriptors() throws IOException {
         String floods =
                 "import os\nwhile True:\n    for stream in range(16):\n        try: os.write(stream, b'x' * 1000)\n"
                         + "        except OSError: pass";
@@ -187,14 +187,14 @@ class PythonSandboxTest {
     }
 
     @Test
-    void aMachineWithoutBubblewrapIsToldWhatToType() {
+    void shouldExplainHowToInstallBubblewrap() {
         assertThatThrownBy(() -> PythonSandbox.open(folder.toString()))
                 .hasMessageContaining("needs bubblewrap")
                 .hasMessageContaining("apt-get install -y bubblewrap");
     }
 
     @Test
-    void aCageThatCannotBeMadeIsNoVerdict() throws IOException {
+    void shouldThrowIfTheSandboxCannotBeCreated() throws IOException {
         Path refusing = folder.resolve("bwrap");
         Files.write(refusing, "#!/bin/sh\necho 'bwrap: No permissions' >&2\nexit 1\n".getBytes(StandardCharsets.UTF_8));
         Files.setPosixFilePermissions(refusing, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -205,7 +205,7 @@ class PythonSandboxTest {
     }
 
     @Test
-    void anOldBubblewrapIsToldTheVersionNeeded() throws IOException {
+    void shouldReportTheRequiredBubblewrapVersion() throws IOException {
         Path old = Files.writeString(
                 folder.resolve("bwrap"), "#!/bin/sh\necho 'bwrap: Unknown option --size' >&2\nexit 1\n");
         Files.setPosixFilePermissions(old, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -217,16 +217,16 @@ class PythonSandboxTest {
     }
 
     @Test
-    void usersOfAContainer() {
-        assertThat(PythonSandbox.isUser("65534", List.of("         0          0 4294967295")))
+    void shouldParseUidMaps() {
+        assertThat(PythonSandbox.isUidMapped("65534", List.of("         0          0 4294967295")))
                 .isTrue();
-        assertThat(PythonSandbox.isUser("65534", List.of("0 1000 1", "1 100000 65536")))
+        assertThat(PythonSandbox.isUidMapped("65534", List.of("0 1000 1", "1 100000 65536")))
                 .isTrue();
-        assertThat(PythonSandbox.isUser("65534", List.of("0 1000 1"))).isFalse();
+        assertThat(PythonSandbox.isUidMapped("65534", List.of("0 1000 1"))).isFalse();
     }
 
     @Test
-    void whatForbidsACageIsNamed() throws IOException {
+    void shouldNameTheSysctlThatBlocksTheSandbox() throws IOException {
         for (Map.Entry<String, String> setting : Map.of(
                         "kernel/unprivileged_userns_clone", "0",
                         "kernel/apparmor_restrict_unprivileged_userns", "1",
@@ -237,9 +237,9 @@ class PythonSandboxTest {
             Files.createDirectories(file.getParent());
             Files.writeString(file, setting.getValue() + "\n");
 
-            assertThat(SandboxAdvice.here(kernel))
+            assertThat(SandboxAdvice.forKernelSettings(kernel))
                     .contains("sysctl -w " + setting.getKey().replace('/', '.') + "=");
         }
-        assertThat(SandboxAdvice.here(folder)).contains("in a container");
+        assertThat(SandboxAdvice.forKernelSettings(folder)).contains("in a container");
     }
 }

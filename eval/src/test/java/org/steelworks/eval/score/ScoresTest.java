@@ -12,35 +12,35 @@ class ScoresTest {
     private static final double ROUNDING = 1e-12;
 
     @Test
-    void theMostLikelyIsChosenAndTheFirstOfEqualOnes() {
+    void shouldChooseTheMostLikelyAndTheFirstOnATie() {
         assertThat(best(0, 1, 3, 2, 9)).isEqualTo(2);
         assertThat(best(5, 7, 7, 1)).isEqualTo(1);
         assertThat(best(-1, -1, -1, -1)).isZero();
     }
 
-    private static int best(float... vocabulary) {
+    private static int best(float... logits) {
         return Likelihood.best(IntStream.range(0, 4)
-                .mapToObj(letter -> Likelihood.CERTAIN.then(vocabulary, letter))
+                .mapToObj(letter -> Likelihood.CERTAIN.append(logits, letter))
                 .toList());
     }
 
     @Test
-    void probabilitiesAreOfTheWholeVocabulary() {
+    void shouldNormalizeOverTheWholeVocabulary() {
         float ln2 = (float) Math.log(2);
-        float[] vocabulary = {0, ln2, 0, 0, 0, 0, ln2};
+        float[] logits = {0, ln2, 0, 0, 0, 0, ln2};
 
         // e^0 = 1 five times, 2 twice: 9 in all
-        Likelihood one = Likelihood.CERTAIN.then(vocabulary, 1);
-        assertThat(Math.exp(one.logProb())).isCloseTo(2.0 / 9, within(1e-7));
-        assertThat(one.greedy()).isTrue();
-        Likelihood two = one.then(vocabulary, 0);
-        assertThat(Math.exp(two.logProb())).isCloseTo(2.0 / 81, within(1e-7));
-        assertThat(two.greedy()).isFalse();
+        Likelihood oneToken = Likelihood.CERTAIN.append(logits, 1);
+        assertThat(Math.exp(oneToken.logProb())).isCloseTo(2.0 / 9, within(1e-7));
+        assertThat(oneToken.greedy()).isTrue();
+        Likelihood twoTokens = oneToken.append(logits, 0);
+        assertThat(Math.exp(twoTokens.logProb())).isCloseTo(2.0 / 81, within(1e-7));
+        assertThat(twoTokens.greedy()).isFalse();
     }
 
     @Test
     void hugeLogitsDoNotOverflow() {
-        assertThat(Likelihood.CERTAIN.then(new float[] {3e38f, -3e38f, 0, 0}, 0).logProb())
+        assertThat(Likelihood.CERTAIN.append(new float[] {3e38f, -3e38f, 0, 0}, 0).logProb())
                 .isZero();
     }
 

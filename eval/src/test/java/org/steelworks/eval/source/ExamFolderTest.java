@@ -32,8 +32,8 @@ class ExamFolderTest {
         return ExamFolder.read(folder, ChoiceExam.CMMLU, new ExamFolder.Wanted("test", examples, true), notes);
     }
 
-    private ExamFolder ceval(String part, int examples) throws IOException {
-        return ExamFolder.read(folder, ChoiceExam.CEVAL, new ExamFolder.Wanted(part, examples, true), notes);
+    private ExamFolder ceval(String split, int examples) throws IOException {
+        return ExamFolder.read(folder, ChoiceExam.CEVAL, new ExamFolder.Wanted(split, examples, true), notes);
     }
 
     private List<ChoiceItem> questions(String csv) throws IOException {
@@ -77,7 +77,7 @@ class ExamFolderTest {
     }
 
     @Test
-    void missingFilesAreNamed() throws IOException {
+    void shouldReportMissingFiles() throws IOException {
         assertThatThrownBy(() -> cmmlu(0))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessageContaining("cmmlu has test/SUBJECT.csv");
@@ -89,7 +89,7 @@ class ExamFolderTest {
     }
 
     @Test
-    void wrongRowsAreNamedByLine() {
+    void shouldReportInvalidRowsByLine() {
         assertThatThrownBy(() -> questions(HEADER + "0,一,a,b,c,d,A\n1,二,a,b,c,d,E\n"))
                 .hasMessageContaining("arts.csv, line 3: the answer is 'E'");
         assertThatThrownBy(() -> questions(HEADER + "0,一,a,b,c,d,A\n1,二,a,b,c,d,\n"))
@@ -171,7 +171,7 @@ class ExamFolderTest {
         write("test_b.csv", "Question,Answer\nOne and one?,2\n");
 
         assertThat(Gsm8kFile.problems(folder, notes)).hasSize(1);
-        assertThat(String.join("\n", notes.told())).contains("test_b.csv was skipped", "the column Body is not used");
+        assertThat(String.join("\n", notes.summarize())).contains("test_b.csv was skipped", "the column Body is not used");
     }
 
     @Test
@@ -187,7 +187,7 @@ class ExamFolderTest {
                 questions("question,Passage,A,B,C,D,answer,hint\nWho?,Ann mills.,a,b,c,d,A,A name\n");
 
         assertThat(questions.get(0).question()).isEqualTo("Ann mills.\nWho?");
-        assertThat(notes.told()).singleElement().asString().contains("arts.csv: the column hint is not used");
+        assertThat(notes.summarize()).singleElement().asString().contains("arts.csv: the column hint is not used");
     }
 
     @Test
@@ -225,7 +225,7 @@ class ExamFolderTest {
 
         assertThat(questions(HEADER + "0,一,a,b,c,d,A\n")).hasSize(1);
         assertThat(cmmlu(0).subjects()).containsOnlyKeys("arts");
-        assertThat(notes.told()).anyMatch(note -> note.contains("end its name in _test"));
+        assertThat(notes.summarize()).anyMatch(note -> note.contains("end its name in _test"));
     }
 
     /** The files come from tools/make_table_cases.py. */
@@ -257,22 +257,22 @@ class ExamFolderTest {
                         .get("law")
                         .questions()
                         .get(0)
-                        .answered())
+                        .hasAnswer())
                 .isFalse();
         assertThat(Gsm8kFile.problems(hub.resolve("gsm8k"), notes))
                 .containsExactly(new Gsm8kFile.Problem("Two and three sacks?", "Add.\n#### 5"));
         assertThat(Gsm8kFile.examples(hub.resolve("gsm8k"), 1, notes).get(0).question())
                 .isEqualTo("One and one?");
-        assertThat(notes.told()).isEmpty();
+        assertThat(notes.summarize()).isEmpty();
     }
 
-    private Map<String, ExamFolder.Subject> subjects(Path data, ChoiceExam exam, String split) throws IOException {
-        return ExamFolder.read(data, exam, new ExamFolder.Wanted(split, 0, true), notes)
+    private Map<String, ExamFolder.Subject> subjects(Path data, ChoiceExam benchmark, String split) throws IOException {
+        return ExamFolder.read(data, benchmark, new ExamFolder.Wanted(split, 0, true), notes)
                 .subjects();
     }
 
     @Test
-    void moreExamplesThanThereAreAreRefused() throws IOException {
+    void shouldRejectMoreFewShotExamplesThanAvailable() throws IOException {
         TinyExam.write(folder);
 
         assertThat(cmmlu(0).subjects().get("arts").examples()).isEmpty();
@@ -285,7 +285,7 @@ class ExamFolderTest {
     }
 
     @Test
-    void answersThatAreSecretMayBeMissing() throws IOException {
+    void shouldAllowMissingAnswersOnlyInHiddenSplits() throws IOException {
         write("val/law_val.csv", "id,question,A,B,C,D,answer\n0,一,a,b,c,d,A\n");
         write("test/law_test.csv", "id,question,A,B,C,D\n0,一,a,b,c,d\n");
         write("test/logic_test.jsonl", "{\"question\":\"二\",\"A\":\"1\",\"B\":2,\"C\":3,\"D\":4,\"answer\":\"\"}\n");
@@ -293,14 +293,14 @@ class ExamFolderTest {
         assertThat(ceval("val", 0).subjects().get("law").questions().get(0).letter())
                 .isEqualTo("A");
         assertThat(ceval("test", 0).subjects().values())
-                .allMatch(subject -> !subject.questions().get(0).answered());
+                .allMatch(subject -> !subject.questions().get(0).hasAnswer());
         write("val/law_val.csv", "id,question,A,B,C,D\n0,一,a,b,c,d\n");
         assertThatThrownBy(() -> ceval("val", 0)).hasMessageContaining("law_val.csv, line 2: has no answer");
     }
 
     /** All splits are in one folder. A file without a split suffix is not used for few-shot examples. */
     @Test
-    void partsMayLieTogether() throws IOException {
+    void shouldReadAllSplitsFromOneFolder() throws IOException {
         write("law_val.csv", "id,question,A,B,C,D,answer\n0,一,a,b,c,d,A\n");
         write("law_dev.csv", "id,question,A,B,C,D,answer,explanation\n0,二,a,b,c,d,A,因为\n");
         assertThat(ceval("val", 1).subjects()).containsOnlyKeys("law");

@@ -13,39 +13,39 @@ class ChoicePromptTest {
     private static final ChoiceItem SHORT = new ChoiceItem("s", "短", List.of("1", "2", "3", "4"), 1);
     private static final ChoiceItem LONG = new ChoiceItem("l", "一个长得多的例子", List.of("1", "2", "3", "4"), 2);
     private static final String HEADER = "以下是关于艺术学的单项选择题，请直接给出正确答案的选项。\n\n";
-    private static final String ASKED = "题目：天上有什么？\nA. 云\nB. 鱼\nC. 树\nD. 石\n答案是：";
+    private static final String QUESTION_TEXT = "题目：天上有什么？\nA. 云\nB. 鱼\nC. 树\nD. 石\n答案是：";
     private static final String SHORT_TEXT = "题目：短\nA. 1\nB. 2\nC. 3\nD. 4\n答案是：B\n\n";
     private static final String LONG_TEXT = "题目：一个长得多的例子\nA. 1\nB. 2\nC. 3\nD. 4\n答案是：C\n\n";
 
     @Test
-    void withoutExamplesHeaderAndQuestion() {
-        assertThat(prompt(1000)).isEqualTo(HEADER + ASKED);
+    void shouldUseHeaderAndQuestionForZeroShot() {
+        assertThat(prompt(1000)).isEqualTo(HEADER + QUESTION_TEXT);
     }
 
     @Test
-    void examplesStandInOrderWithTheirLetters() {
-        assertThat(prompt(1000, LONG, SHORT)).isEqualTo(HEADER + LONG_TEXT + SHORT_TEXT + ASKED);
+    void shouldListExamplesInOrderWithTheirLetters() {
+        assertThat(prompt(1000, LONG, SHORT)).isEqualTo(HEADER + LONG_TEXT + SHORT_TEXT + QUESTION_TEXT);
     }
 
     @Test
-    void theLongestExampleGoesFirst() {
-        int full = (HEADER + LONG_TEXT + SHORT_TEXT + ASKED).length();
+    void shouldDropTheLongestExampleFirst() {
+        int full = (HEADER + LONG_TEXT + SHORT_TEXT + QUESTION_TEXT).length();
         assertThat(prompt(full + 1, LONG, SHORT)).contains(LONG_TEXT);
-        assertThat(prompt(full, LONG, SHORT)).isEqualTo(HEADER + SHORT_TEXT + ASKED);
+        assertThat(prompt(full, LONG, SHORT)).isEqualTo(HEADER + SHORT_TEXT + QUESTION_TEXT);
         assertThat(fitted(full + 1, LONG, SHORT).examplesLeftOut()).isZero();
         assertThat(fitted(full, LONG, SHORT).examplesLeftOut()).isEqualTo(1);
     }
 
     @Test
-    void examplesOfEqualLengthGoTogether() {
-        int two = (HEADER + SHORT_TEXT + SHORT_TEXT + ASKED).length();
-        assertThat(prompt(two, SHORT, SHORT)).isEqualTo(HEADER + ASKED);
+    void shouldDropEquallyLongExamplesTogether() {
+        int two = (HEADER + SHORT_TEXT + SHORT_TEXT + QUESTION_TEXT).length();
+        assertThat(prompt(two, SHORT, SHORT)).isEqualTo(HEADER + QUESTION_TEXT);
     }
 
     @Test
-    void whereTheQuestionAloneIsTooLongTheHeaderGoesToo() {
-        assertThat(prompt((HEADER + ASKED).length())).isEqualTo(HEADER + ASKED);
-        assertThat(fitted((HEADER + ASKED).length() - 1, SHORT)).isEqualTo(new ChoicePrompt.Fitted(ASKED, 1, true));
+    void shouldDropTheHeaderIfTheQuestionDoesNotFit() {
+        assertThat(prompt((HEADER + QUESTION_TEXT).length())).isEqualTo(HEADER + QUESTION_TEXT);
+        assertThat(fitted((HEADER + QUESTION_TEXT).length() - 1, SHORT)).isEqualTo(new ChoicePrompt.Fitted(QUESTION_TEXT, 1, true));
     }
 
     @Test
@@ -56,7 +56,7 @@ class ChoicePromptTest {
     }
 
     @Test
-    void whatASubjectsPromptsShareIsMeasuredOnce() {
+    void shouldCountTheTokensOfSharedPartsOnce() {
         List<String> measured = new ArrayList<>();
         ChoicePrompt prompt = new ChoicePrompt(LetterTask.CMMLU, "艺术学", List.of(SHORT), 1000, text -> {
             measured.add(text);
@@ -65,14 +65,14 @@ class ChoicePromptTest {
         prompt.of(QUESTION);
         prompt.of(LONG);
 
-        assertThat(measured).hasSize(4).startsWith(HEADER, SHORT_TEXT, ASKED);
+        assertThat(measured).hasSize(4).startsWith(HEADER, SHORT_TEXT, QUESTION_TEXT);
     }
 
-    private static String prompt(int longest, ChoiceItem... examples) {
-        return fitted(longest, examples).text();
+    private static String prompt(int maxTokens, ChoiceItem... examples) {
+        return fitted(maxTokens, examples).text();
     }
 
-    private static ChoicePrompt.Fitted fitted(int longest, ChoiceItem... examples) {
-        return new ChoicePrompt(LetterTask.CMMLU, "艺术学", List.of(examples), longest, String::length).of(QUESTION);
+    private static ChoicePrompt.Fitted fitted(int maxTokens, ChoiceItem... examples) {
+        return new ChoicePrompt(LetterTask.CMMLU, "艺术学", List.of(examples), maxTokens, String::length).of(QUESTION);
     }
 }

@@ -18,7 +18,7 @@ class CodeProblemTest {
 
     /** The expected prompt is the one that Steel-LLM's script builds for this problem. */
     @Test
-    void theFunctionIsNamedAndDescribedBeforeItsBeginning() {
+    void shouldPutSignatureAndDocstringBeforeTheProgram() {
         CodeProblem problem = new CodeProblem("t/0", PROMPT, "grow", "    return n + 1\n", "def check(f): pass");
 
         assertThat(problem.question(problem.text()))
@@ -29,7 +29,7 @@ class CodeProblemTest {
     }
 
     @Test
-    void aProblemWithoutAHeadOrADescriptionIsRefused() {
+    void shouldRejectAProblemWithoutSignatureOrDocstring() {
         for (List<String> wrong : List.of(
                 List.of("def shrink(n):\n    \"\"\"x\"\"\"\n", "grow"),
                 List.of("def grow(n):\n    # x\n", "grow"),
@@ -41,17 +41,17 @@ class CodeProblemTest {
 
     /** Compares with the code that Steel-LLM extracts from randomly assembled synthetic answers. */
     @Test
-    void theOriginalFindsTheSameCode() throws IOException {
+    void shouldExtractTheSameCodeAsSteelLlm() throws IOException {
         ObjectMapper json = new ObjectMapper();
         int cases = 0;
         try (InputStream in = getClass().getResourceAsStream("/answer/code.jsonl")) {
             for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .toList()) {
-                JsonNode one = json.readTree(line);
-                assertThat(CodeAnswer.of(one.path("response").asText(), "grow").answer())
+                JsonNode testCase = json.readTree(line);
+                assertThat(CodeAnswer.of(testCase.path("response").asText(), "grow").answer())
                         .as(line)
-                        .isEqualTo(one.path("code").asText());
+                        .isEqualTo(testCase.path("code").asText());
                 cases++;
             }
         }

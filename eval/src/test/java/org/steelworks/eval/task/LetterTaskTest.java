@@ -15,8 +15,8 @@ class LetterTaskTest {
     /** The question ends with an ideographic space, which lm-eval strips. */
     private static final ChoiceItem QUESTION = new ChoiceItem("q", "天上有什么？\u3000", List.of("云", "鱼", "树", "石"), 0);
 
-    private static final String SHOWN = "冬天冷吗\nA. 冷\nB. 热\nC. 红\nD. 甜\n";
-    private static final String ASKED = "天上有什么？\nA. 云\nB. 鱼\nC. 树\nD. 石\n";
+    private static final String EXAMPLE_TEXT = "冬天冷吗\nA. 冷\nB. 热\nC. 红\nD. 甜\n";
+    private static final String QUESTION_TEXT = "天上有什么？\nA. 云\nB. 鱼\nC. 树\nD. 石\n";
 
     @ParameterizedTest
     @CsvSource({
@@ -25,23 +25,23 @@ class LetterTaskTest {
         "MMLU, high_school_physics,"
                 + " The following are multiple choice questions (with answers) about high school physics., Answer:"
     })
-    void promptsOfTheHarness(ChoiceExam exam, String subject, String header, String cue) {
-        LetterTask task = LetterTask.of(exam, Style.LM_EVAL).orElseThrow();
-        assertThat(prompt(task, exam.nameOf(subject)))
-                .isEqualTo(header + "\n\n" + SHOWN + cue + " A\n\n" + ASKED + cue);
+    void shouldMatchLmEvalPrompts(ChoiceExam benchmark, String subject, String header, String cue) {
+        LetterTask task = LetterTask.of(benchmark, Style.LM_EVAL).orElseThrow();
+        assertThat(prompt(task, benchmark.nameOf(subject)))
+                .isEqualTo(header + "\n\n" + EXAMPLE_TEXT + cue + " A\n\n" + QUESTION_TEXT + cue);
         assertThat(task.answer("B")).isEqualTo(" B");
     }
 
     @Test
-    void promptOfTheOriginalsBaseEvaluation() {
+    void shouldMatchSteelLlmBaseModelPrompt() {
         String lead = "以下是一道单项选择题，请直接给出答案。";
         assertThat(prompt(LetterTask.CEVAL, "法学"))
-                .isEqualTo(lead + SHOWN + "答案：A\n\n" + lead + ASKED.replace("？", "？\u3000") + "答案：");
+                .isEqualTo(lead + EXAMPLE_TEXT + "答案：A\n\n" + lead + QUESTION_TEXT.replace("？", "？\u3000") + "答案：");
         assertThat(LetterTask.CEVAL.answer("B")).isEqualTo("B");
     }
 
     @Test
-    void spacesAreThoseOfPython() {
+    void shouldStripWhitespaceLikePython() {
         // the characters for which Python's str.isspace() is true, and some for which it is not
         String spaces =
                 "\t\n\u000B\f\r\u001C\u001D\u001E\u001F \u0085\u00A0\u1680\u2000\u2007\u200A\u2028\u2029\u202F\u205F\u3000";
@@ -52,7 +52,7 @@ class LetterTaskTest {
     }
 
     @Test
-    void subjectsAreThoseOfTheExams() {
+    void shouldListEachBenchmarksSubjects() {
         assertThat(ChoiceExam.CMMLU.subjects()).hasSize(67);
         assertThat(ChoiceExam.CEVAL.subjects()).hasSize(52);
         assertThat(ChoiceExam.MMLU.subjects()).hasSize(57);
@@ -62,10 +62,10 @@ class LetterTaskTest {
         assertThat(ChoiceExam.CMMLU.nameOf("home_alchemy")).isEqualTo("home alchemy");
     }
 
-    private static List<Long> sizes(ChoiceExam exam) {
-        return exam.categories().stream()
-                .map(category -> exam.subjects().stream()
-                        .filter(subject -> exam.categoriesOf(subject).contains(category))
+    private static List<Long> sizes(ChoiceExam benchmark) {
+        return benchmark.categories().stream()
+                .map(category -> benchmark.subjects().stream()
+                        .filter(subject -> benchmark.categoriesOf(subject).contains(category))
                         .count())
                 .toList();
     }

@@ -24,13 +24,13 @@ public record Adjustments(double frequencyPenalty, double presencePenalty, Map<I
     /**
      * Adjusts the logits in place.
      *
-     * @param written the tokens generated so far
+     * @param generated the tokens generated so far
      */
-    void apply(float[] logits, int[] written) {
+    void apply(float[] logits, int[] generated) {
         bias.forEach((id, value) -> logits[id] = (float) (logits[id] + value));
         if (frequencyPenalty != 0 || presencePenalty != 0) {
             boolean[] seen = new boolean[logits.length];
-            for (int id : written) {
+            for (int id : generated) {
                 double penalty = frequencyPenalty + (seen[id] ? 0 : presencePenalty);
                 seen[id] = true;
                 logits[id] = (float) (logits[id] - penalty);

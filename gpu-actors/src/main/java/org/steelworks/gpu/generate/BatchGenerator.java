@@ -25,8 +25,8 @@ public final class BatchGenerator<S> implements AutoCloseable {
     private final Decoder<S> decoder;
     private final ModelSpec spec;
     private final int rows;
-    private final Deque<Open<S>> reading = new ArrayDeque<>();
-    private final Deque<Open<S>> writing = new ArrayDeque<>();
+    private final Deque<Open<S>> prefilling = new ArrayDeque<>();
+    private final Deque<Open<S>> decoding = new ArrayDeque<>();
 
     /** @param rows the batch size of a decoding step */
     public BatchGenerator(Decoder<S> decoder, int rows) {
@@ -42,13 +42,13 @@ public final class BatchGenerator<S> implements AutoCloseable {
      * Caps the requested new tokens to the context length. The last token needs no position, because it is never fed
      * back.
      */
-    public static int room(ModelSpec spec, int promptLength, int wanted) {
-        return Math.min(wanted, spec.maxPositions() - promptLength + 1);
+    public static int newTokenLimit(ModelSpec spec, int promptLength, int maxNewTokens) {
+        return Math.min(maxNewTokens, spec.maxPositions() - promptLength + 1);
     }
 
     /** The maximum number of KV cache positions that a sequence needs. */
-    public static int capacity(ModelSpec spec, int promptLength, int wanted) {
-        return promptLength + Math.max(0, room(spec, promptLength, wanted) - 1);
+    public static int capacity(ModelSpec spec, int promptLength, int maxNewTokens) {
+        return promptLength + Math.max(0, newTokenLimit(spec, promptLength, maxNewTokens) - 1);
     }
 
     /** Adds a sequence. Call {@link #advance} to generate it. */
@@ -57,107 +57,107 @@ public final class BatchGenerator<S> implements AutoCloseable {
             throw new IllegalArgumentException("a prompt of " + prompt.length + " tokens must have 1 .. "
                     + spec.maxPositions() + ", the model's " + spec.maxPositionsKey());
         }
-        int wanted = request.maxNewTokens();
-        DecodeState text = new DecodeState(room(spec, prompt.length, wanted), prompt, request, listener, cancelled);
-        reading.add(new Open<>(
-                decoder.open(prompt, capacity(spec, prompt.length, wanted), request.promptAlternatives()), text));
+        int maxNewTokens = request.maxNewTokens();
+        DecodeState state = new DecodeState(newTokenLimit(spec, prompt.length, maxNewTokens), prompt, request, listener, cancelled);
+        prefilling.add(new Open<>(
+                decoder.open(prompt, capacity(spec, prompt.length, maxNewTokens), request.promptAlternatives()), state));
     }
 
     /** The number of unfinished sequences. */
     public int open() {
-        return reading.size() + writing.size();
+        return prefilling.size() + decoding.size();
     }
 
     /** Runs one round of prefill and decoding. */
     public void advance() {
-        for (int tokens = 0; tokens < PREFILL_TOKENS && !reading.isEmpty(); ) {
-            Open<S> next = reading.remove();
-            tokens += stillWanted(next) ? prefill(next) : 0;
+        for (int tokens = 0; tokens < PREFILL_TOKENS && !prefilling.isEmpty(); ) {
+            Open<S> next = prefilling.remove();
+            tokens += checkNotCancelled(next) ? prefill(next) : 0;
         }
-        List<Open<S>> turn = new ArrayList<>();
-        while (turn.size() < rows && !writing.isEmpty()) {
-            Open<S> next = writing.remove();
-            if (stillWanted(next)) {
-                turn.add(next);
+        List<Open<S>> batch = new ArrayList<>();
+        while (batch.size() < rows && !decoding.isEmpty()) {
+            Open<S> next = decoding.remove();
+            if (checkNotCancelled(next)) {
+                batch.add(next);
             }
         }
-        if (!turn.isEmpty()) {
-            step(turn);
+        if (!batch.isEmpty()) {
+            step(batch);
         }
     }
 
-    private boolean stillWanted(Open<S> open) {
-        if (open.text.cancelled.getAsBoolean()) {
-            fail(open, new ComputeCancelled("the next token"));
+    private boolean checkNotCancelled(Open<S> active) {
+        if (active.text.cancelled.getAsBoolean()) {
+            fail(active, new ComputeCancelled("the next token"));
             return false;
         }
         return true;
     }
 
     /** Returns the number of tokens that were computed. */
-    private int prefill(Open<S> open) {
+    private int prefill(Open<S> active) {
         try {
-            List<S> others = Stream.concat(writing.stream(), reading.stream())
+            List<S> others = Stream.concat(decoding.stream(), prefilling.stream())
                     .map(Open::sequence)
                     .toList();
-            Decoder.Prefilled read = decoder.prefill(open.sequence, others, open.text.cancelled);
-            if (read.logits() == null) {
-                reading.add(open);
-                return read.tokens();
+            Decoder.Prefilled prefilled = decoder.prefill(active.sequence, others, active.text.cancelled);
+            if (prefilled.logits() == null) {
+                prefilling.add(active);
+                return prefilled.tokens();
             }
-            if (open.text.request.promptAlternatives() >= 0) {
-                open.text.listener.onPrompt(read.scores());
+            if (active.text.request.promptAlternatives() >= 0) {
+                active.text.listener.onPrompt(prefilled.scores());
             }
-            if (open.text.request.maxNewTokens() == 0) {
-                end(open, Completion.End.LENGTH);
+            if (active.text.request.maxNewTokens() == 0) {
+                end(active, Completion.End.LENGTH);
             } else {
-                choose(open, read.logits());
+                sample(active, prefilled.logits());
             }
-            return read.tokens();
+            return prefilled.tokens();
         } catch (RuntimeException e) {
-            fail(open, e);
+            fail(active, e);
             return 0;
         }
     }
 
-    private void step(List<Open<S>> turn) {
-        int[] ids = turn.stream().mapToInt(open -> open.text.last()).toArray();
+    private void step(List<Open<S>> batch) {
+        int[] ids = batch.stream().mapToInt(active -> active.text.lastToken()).toArray();
         List<float[]> logits;
         try {
-            logits = decoder.step(turn.stream().map(Open::sequence).toList(), ids, rows);
+            logits = decoder.step(batch.stream().map(Open::sequence).toList(), ids, rows);
         } catch (RuntimeException e) {
-            turn.forEach(open -> fail(open, e));
+            batch.forEach(active -> fail(active, e));
             return;
         }
-        for (int i = 0; i < turn.size(); i++) {
+        for (int i = 0; i < batch.size(); i++) {
             try {
-                choose(turn.get(i), logits.get(i));
+                sample(batch.get(i), logits.get(i));
             } catch (RuntimeException e) {
-                fail(turn.get(i), e);
+                fail(batch.get(i), e);
             }
         }
     }
 
-    private void choose(Open<S> open, float[] logits) {
-        open.text.choose(logits).ifPresentOrElse(end -> end(open, end), () -> writing.add(open));
+    private void sample(Open<S> active, float[] logits) {
+        active.text.sample(logits).ifPresentOrElse(end -> end(active, end), () -> decoding.add(active));
     }
 
-    private void end(Open<S> open, Completion.End end) {
-        open.text.listener.onEnd(end);
-        decoder.finish(open.sequence);
+    private void end(Open<S> active, Completion.End end) {
+        active.text.listener.onEnd(end);
+        decoder.finish(active.sequence);
     }
 
-    private void fail(Open<S> open, RuntimeException cause) {
-        decoder.discard(open.sequence);
-        open.text.listener.onFailure(cause);
+    private void fail(Open<S> active, RuntimeException cause) {
+        decoder.discard(active.sequence);
+        active.text.listener.onFailure(cause);
     }
 
     /** Cancels all sequences and clears the decoder's prefix cache. */
     @Override
     public void close() {
-        for (Deque<Open<S>> texts : List.of(reading, writing)) {
-            while (!texts.isEmpty()) {
-                fail(texts.poll(), new ComputeCancelled("the end of the generator"));
+        for (Deque<Open<S>> queue : List.of(prefilling, decoding)) {
+            while (!queue.isEmpty()) {
+                fail(queue.poll(), new ComputeCancelled("the end of the generator"));
             }
         }
         decoder.clear();

@@ -7,9 +7,9 @@ import java.util.Optional;
  * The output of one generation.
  *
  * @param tokens the generated tokens in order, including any stop token
- * @param end the finish reason
+ * @param finishReason the finish reason
  */
-public record Completion(List<Token> tokens, End end) {
+public record Completion(List<Token> tokens, End finishReason) {
     /**
      * A generated token.
      *

@@ -7,41 +7,41 @@ import java.util.function.BooleanSupplier;
 /** The tokens and sampling state of one sequence in a {@link BatchGenerator}. Device thread only. */
 final class DecodeState {
     /** New tokens that fit before the array grows. */
-    private static final int FIRST_ROOM = 64;
+    private static final int INITIAL_CAPACITY = 64;
 
     final Generator.Request request;
     final WritingListener listener;
     final BooleanSupplier cancelled;
     private final int promptLength;
-    private final int room;
+    private final int tokenLimit;
     private int[] tokens;
     private int length;
 
-    /** @param room the maximum number of tokens to generate */
+    /** @param tokenLimit the maximum number of tokens to generate */
     DecodeState(
-            int room, int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
+            int tokenLimit, int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
         this.promptLength = prompt.length;
-        this.room = room;
+        this.tokenLimit = tokenLimit;
         this.request = request;
         this.listener = listener;
         this.cancelled = cancelled;
-        this.tokens = Arrays.copyOf(prompt, prompt.length + Math.min(room, FIRST_ROOM));
+        this.tokens = Arrays.copyOf(prompt, prompt.length + Math.min(tokenLimit, INITIAL_CAPACITY));
         this.length = prompt.length;
     }
 
     /** The input token of the next decoding step. */
-    int last() {
+    int lastToken() {
         return tokens[length - 1];
     }
 
     /** Samples the next token and passes it to the listener. Returns the finish reason if the sequence ends with it. */
-    Optional<Completion.End> choose(float[] logits) {
-        int written = length - promptLength;
+    Optional<Completion.End> sample(float[] logits) {
+        int generated = length - promptLength;
         int[] context = Arrays.copyOf(tokens, length);
         TokenFilter filter = request.filter().orElse(null);
         int id = filter == null
-                ? SamplingRule.next(logits, context, request.sampling(), written)
-                : SamplingRule.next(logits, context, request.sampling(), written, filter.allowed());
+                ? SamplingRule.next(logits, context, request.sampling(), generated)
+                : SamplingRule.next(logits, context, request.sampling(), generated, filter.allowed());
         Optional<TopLogProbs> alternatives = request.alternatives() < 0
                 ? Optional.empty()
                 : Optional.of(TopLogProbs.of(logits, id, request.alternatives()));
@@ -49,18 +49,18 @@ final class DecodeState {
             tokens = Arrays.copyOf(tokens, 2 * length);
         }
         tokens[length++] = id;
-        boolean wanted = listener.onToken(new Completion.Token(id, alternatives));
+        boolean keepGoing = listener.onToken(new Completion.Token(id, alternatives));
         if (request.stopIds().contains(id) || (filter != null && filter.accept(id))) {
             return Optional.of(Completion.End.STOP_TOKEN);
         }
-        if (!wanted) {
+        if (!keepGoing) {
             return Optional.of(Completion.End.LISTENER);
         }
-        return written + 1 < room ? Optional.empty() : Optional.of(full());
+        return generated + 1 < tokenLimit ? Optional.empty() : Optional.of(limitReason());
     }
 
     /** The finish reason when the token limit is reached. */
-    Completion.End full() {
-        return room == request.maxNewTokens() ? Completion.End.LENGTH : Completion.End.MAX_POSITIONS;
+    Completion.End limitReason() {
+        return tokenLimit == request.maxNewTokens() ? Completion.End.LENGTH : Completion.End.MAX_POSITIONS;
     }
 }

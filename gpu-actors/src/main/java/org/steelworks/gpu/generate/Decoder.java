@@ -26,9 +26,9 @@ public interface Decoder<S> {
      * Creates a sequence with an empty KV cache. Release it with {@link #finish} or {@link #discard}.
      *
      * @param capacity the maximum number of positions
-     * @param scored the number of top log-probabilities per prompt token, or negative to skip scoring the prompt
+     * @param topLogProbs the number of top log-probabilities per prompt token, or negative to skip scoring the prompt
      */
-    S open(int[] prompt, int capacity, int scored);
+    S open(int[] prompt, int capacity, int topLogProbs);
 
     /** Prefills the next chunk of the prompt. It may reuse a prefix shared with one of the other active sequences. */
     Prefilled prefill(S sequence, Collection<S> others, BooleanSupplier cancelled);
@@ -49,18 +49,18 @@ public interface Decoder<S> {
     void clear();
 
     /** Prefills a whole prompt and then releases its sequence to the prefix cache. */
-    default Prefilled read(int[] prompt, int scored, BooleanSupplier cancelled) {
-        S sequence = open(prompt, prompt.length, scored);
-        Prefilled read;
+    default Prefilled read(int[] prompt, int topLogProbs, BooleanSupplier cancelled) {
+        S sequence = open(prompt, prompt.length, topLogProbs);
+        Prefilled result;
         try {
             do {
-                read = prefill(sequence, List.of(), cancelled);
-            } while (read.logits == null);
+                result = prefill(sequence, List.of(), cancelled);
+            } while (result.logits == null);
         } catch (RuntimeException e) {
             discard(sequence);
             throw e;
         }
         finish(sequence);
-        return read;
+        return result;
     }
 }

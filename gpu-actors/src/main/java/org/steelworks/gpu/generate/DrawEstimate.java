@@ -20,7 +20,7 @@ final class DrawEstimate {
     private final double largest;
     private final double margin;
     /** Tokens more than this far below the largest logit have zero weight. */
-    private double reach = FastExp.REACH;
+    private double maxDistance = FastExp.MAX_DISTANCE;
     /** Tokens of a lower {@link SamplingRule#rank} have no weight. */
     private long lowestRank = Long.MIN_VALUE;
 
@@ -36,7 +36,7 @@ final class DrawEstimate {
         if (sampling.topP() < 1 && !estimate.dropTail(sampling.topP())) {
             return UNDECIDED;
         }
-        estimate.reach = Math.min(estimate.reach, SamplingRule.reach(sampling.minP()));
+        estimate.maxDistance = Math.min(estimate.maxDistance, SamplingRule.maxDistance(sampling.minP()));
         return estimate.draw(uniform);
     }
 
@@ -45,7 +45,7 @@ final class DrawEstimate {
         double[] masses = new double[FastExp.CELLS];
         for (float logit : scaled) {
             double distance = largest - logit;
-            if (distance <= FastExp.REACH) {
+            if (distance <= FastExp.MAX_DISTANCE) {
                 masses[FastExp.cell(distance)] += FastExp.ofMinus(distance);
             }
         }
@@ -63,7 +63,7 @@ final class DrawEstimate {
             boolean mostLikely = cell == 0 && i == ranks.length - 1;
             if (mostLikely || after > threshold) {
                 lowestRank = ranks[i];
-                reach = distance;
+                maxDistance = distance;
                 return below < threshold - margin * total && (mostLikely || after > threshold + margin * total);
             }
             below = after;
@@ -75,7 +75,7 @@ final class DrawEstimate {
         LongStream.Builder ranks = LongStream.builder();
         for (int i = 0; i < scaled.length; i++) {
             double distance = largest - scaled[i];
-            if (FastExp.cell(distance) == cell && distance <= FastExp.REACH) {
+            if (FastExp.cell(distance) == cell && distance <= FastExp.MAX_DISTANCE) {
                 ranks.add(SamplingRule.rank(scaled[i], i));
             }
         }
@@ -108,7 +108,7 @@ final class DrawEstimate {
         double mass = 0;
         for (int i = from; i < to; i++) {
             double distance = largest - scaled[i];
-            if (distance < reach || (distance == reach && SamplingRule.rank(scaled[i], i) >= lowestRank)) {
+            if (distance < maxDistance || (distance == maxDistance && SamplingRule.rank(scaled[i], i) >= lowestRank)) {
                 mass += FastExp.ofMinus(distance);
             }
         }

@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
  */
 final class FastExp {
     /** Weights at a greater distance count as 0. Each is below 5e-18. */
-    static final double REACH = 40;
+    static final double MAX_DISTANCE = 40;
 
     private static final int STEPS = 64;
 
@@ -27,14 +27,14 @@ final class FastExp {
 
     private FastExp() {}
 
-    /** The table cell of a distance from 0 to {@link #REACH}. It never decreases as the distance grows. */
+    /** The table cell of a distance from 0 to {@link #MAX_DISTANCE}. It never decreases as the distance grows. */
     static int cell(double distance) {
         return (int) Double.doubleToRawLongBits(distance * STEPS + ROUNDER) & (CELLS - 1);
     }
 
-    /** {@code exp(-distance)}, for a distance from 0 to {@link #REACH}. */
+    /** {@code exp(-distance)}, for a distance from 0 to {@link #MAX_DISTANCE}. */
     static double ofMinus(double distance) {
-        double rest = (distance * STEPS + ROUNDER - ROUNDER) * (1.0 / STEPS) - distance;
-        return TABLE[cell(distance)] * ((1 + rest) + rest * rest * (0.5 + rest * (1.0 / 6)));
+        double remainder = (distance * STEPS + ROUNDER - ROUNDER) * (1.0 / STEPS) - distance;
+        return TABLE[cell(distance)] * ((1 + remainder) + remainder * remainder * (0.5 + remainder * (1.0 / 6)));
     }
 }

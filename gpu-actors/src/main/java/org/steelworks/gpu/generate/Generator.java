@@ -91,10 +91,10 @@ public final class Generator {
     /** Generates a completion of {@code prompt}. */
     public Completion generate(int[] prompt, Request request, TokenListener listener, BooleanSupplier cancelled) {
         Collector collector = new Collector(listener);
-        BatchGenerator<?> texts = new BatchGenerator<>(decoder, 1);
-        texts.begin(prompt, request, collector, cancelled);
-        while (texts.open() > 0) {
-            texts.advance();
+        BatchGenerator<?> batch = new BatchGenerator<>(decoder, 1);
+        batch.begin(prompt, request, collector, cancelled);
+        while (batch.open() > 0) {
+            batch.advance();
         }
         if (collector.failure != null) {
             throw collector.failure;

@@ -18,52 +18,52 @@ final class PrefixCache<S> {
 
     private record Kept<S>(S sequence, long bytes) {}
 
-    private final long room;
+    private final long maxBytes;
     private final Consumer<S> free;
-    private final Deque<Kept<S>> kept = new ArrayDeque<>();
-    private long used;
+    private final Deque<Kept<S>> entries = new ArrayDeque<>();
+    private long usedBytes;
 
-    PrefixCache(long room, Consumer<S> free) {
-        this.room = room;
+    PrefixCache(long maxBytes, Consumer<S> free) {
+        this.maxBytes = maxBytes;
         this.free = free;
     }
 
     /** Caches a finished sequence, evicting the oldest as needed. Frees the sequence if it exceeds the whole budget. */
-    void keep(S sequence, long bytes) {
-        if (bytes > room) {
+    void put(S sequence, long bytes) {
+        if (bytes > maxBytes) {
             free.accept(sequence);
             return;
         }
-        kept.addFirst(new Kept<>(sequence, bytes));
-        used += bytes;
-        while (used > room || kept.size() > MAX_SEQUENCES) {
-            Kept<S> oldest = kept.removeLast();
-            used -= oldest.bytes;
+        entries.addFirst(new Kept<>(sequence, bytes));
+        usedBytes += bytes;
+        while (usedBytes > maxBytes || entries.size() > MAX_SEQUENCES) {
+            Kept<S> oldest = entries.removeLast();
+            usedBytes -= oldest.bytes;
             free.accept(oldest.sequence);
         }
     }
 
     /**
      * Returns the active or cached sequence with the longest shared prefix, or null if none shares more than
-     * {@code least} positions.
+     * {@code threshold} positions.
      */
-    S longest(Collection<S> open, ToIntFunction<S> shared, int least) {
+    S longestMatch(Collection<S> active, ToIntFunction<S> sharedLength, int threshold) {
         S best = null;
-        int most = least;
+        int bestLength = threshold;
         for (S other :
-                Stream.concat(open.stream(), kept.stream().map(Kept::sequence)).toList()) {
-            int positions = shared.applyAsInt(other);
-            if (positions > most) {
+                Stream.concat(active.stream(), entries.stream().map(Kept::sequence)).toList()) {
+            int positions = sharedLength.applyAsInt(other);
+            if (positions > bestLength) {
                 best = other;
-                most = positions;
+                bestLength = positions;
             }
         }
         return best;
     }
 
     void clear() {
-        kept.forEach(one -> free.accept(one.sequence));
-        kept.clear();
-        used = 0;
+        entries.forEach(entry -> free.accept(entry.sequence));
+        entries.clear();
+        usedBytes = 0;
     }
 }

@@ -13,21 +13,21 @@ import java.util.BitSet;
 public final class SamplingRule {
     private static final double UNIT = 0x1.0p-53;
     /** Up to this many tokens, the exact arithmetic costs less than an estimate. */
-    private static final int FEW = 128;
+    private static final int MAX_EXACT_TOKENS = 128;
 
     private SamplingRule() {}
 
     /**
-     * Samples the token after {@code context}. The last {@code draw} tokens of the context were generated, and the rest
+     * Samples the token after {@code context}. The last {@code generated} tokens of the context were generated, and the rest
      * is the prompt.
      */
-    public static int next(float[] logits, int[] context, Sampling sampling, int draw) {
-        return pick(adjusted(logits, context, sampling, draw), sampling, uniform(sampling.seed(), draw));
+    public static int next(float[] logits, int[] context, Sampling sampling, int generated) {
+        return pick(adjusted(logits, context, sampling, generated), sampling, uniform(sampling.seed(), generated));
     }
 
     /** Samples from the {@code allowed} tokens only. There must be at least one. */
-    static int next(float[] logits, int[] context, Sampling sampling, int draw, BitSet allowed) {
-        float[] adjusted = adjusted(logits, context, sampling, draw);
+    static int next(float[] logits, int[] context, Sampling sampling, int generated, BitSet allowed) {
+        float[] adjusted = adjusted(logits, context, sampling, generated);
         float[] masked = new float[logits.length];
         Arrays.fill(masked, Float.NEGATIVE_INFINITY);
         for (int from = allowed.nextSetBit(0); from >= 0; ) {
@@ -35,7 +35,7 @@ public final class SamplingRule {
             System.arraycopy(adjusted, from, masked, from, to - from);
             from = allowed.nextSetBit(to);
         }
-        int id = pick(masked, sampling, uniform(sampling.seed(), draw));
+        int id = pick(masked, sampling, uniform(sampling.seed(), generated));
         if (!allowed.get(id)) {
             // logits that are not finite, or that overflow at a tiny temperature, have no distribution
             id = largest(masked);
@@ -53,7 +53,7 @@ public final class SamplingRule {
         if (!Float.isFinite(largest)) {
             return 0;
         }
-        if (!limits(sampling.topK(), scaled)) {
+        if (!topKApplies(sampling.topK(), scaled)) {
             return draw(scaled, largest, sampling, uniform);
         }
         int[] ids = atLeast(scaled, kthLargest(scaled, sampling.topK()));
@@ -62,7 +62,7 @@ public final class SamplingRule {
 
     private static int draw(float[] scaled, float largest, Sampling sampling, double uniform) {
         int estimated =
-                scaled.length > FEW ? DrawEstimate.choose(scaled, largest, sampling, uniform) : DrawEstimate.UNDECIDED;
+                scaled.length > MAX_EXACT_TOKENS ? DrawEstimate.choose(scaled, largest, sampling, uniform) : DrawEstimate.UNDECIDED;
         return estimated != DrawEstimate.UNDECIDED ? estimated : choose(softmax(scaled, largest, sampling), uniform);
     }
 
@@ -71,7 +71,7 @@ public final class SamplingRule {
         float[] scaled = scaled(adjusted(logits, context, sampling, 0), sampling.temperature());
         int[] ids = atLeast(
                 scaled,
-                limits(sampling.topK(), scaled) ? kthLargest(scaled, sampling.topK()) : Float.NEGATIVE_INFINITY);
+                topKApplies(sampling.topK(), scaled) ? kthLargest(scaled, sampling.topK()) : Float.NEGATIVE_INFINITY);
         double[] kept = softmax(gather(scaled, ids), scaled[largest(scaled)], sampling);
         double[] all = new double[scaled.length];
         for (int i = 0; i < ids.length; i++) {
@@ -81,7 +81,7 @@ public final class SamplingRule {
     }
 
     /** Copies the logits only if something changes them. */
-    private static float[] adjusted(float[] logits, int[] context, Sampling sampling, int draw) {
+    private static float[] adjusted(float[] logits, int[] context, Sampling sampling, int generated) {
         double penalty = sampling.repetitionPenalty();
         if (penalty == 1 && sampling.adjustments().equals(Adjustments.NONE)) {
             return logits;
@@ -93,7 +93,7 @@ public final class SamplingRule {
                 result[id] = (float) (logit < 0 ? logit * penalty : logit / penalty);
             }
         }
-        sampling.adjustments().apply(result, Arrays.copyOfRange(context, context.length - draw, context.length));
+        sampling.adjustments().apply(result, Arrays.copyOfRange(context, context.length - generated, context.length));
         return result;
     }
 
@@ -108,7 +108,7 @@ public final class SamplingRule {
         return scaled;
     }
 
-    private static boolean limits(int topK, float[] logits) {
+    private static boolean topKApplies(int topK, float[] logits) {
         return topK > 0 && topK < logits.length;
     }
 
@@ -121,25 +121,25 @@ public final class SamplingRule {
             if (value <= root || Float.compare(value, root) <= 0) {
                 continue;
             }
-            int place = 0;
-            for (int child = 1; child < k; child = 2 * place + 1) {
+            int index = 0;
+            for (int child = 1; child < k; child = 2 * index + 1) {
                 if (child + 1 < k && Float.compare(heap[child + 1], heap[child]) < 0) {
                     child++;
                 }
                 if (Float.compare(heap[child], value) >= 0) {
                     break;
                 }
-                heap[place] = heap[child];
-                place = child;
+                heap[index] = heap[child];
+                index = child;
             }
-            heap[place] = value;
+            heap[index] = value;
             root = heap[0];
         }
         return root;
     }
 
     private static int[] atLeast(float[] values, float smallest) {
-        int[] ids = new int[FEW];
+        int[] ids = new int[MAX_EXACT_TOKENS];
         int count = 0;
         for (int i = 0; i < values.length; i++) {
             if (values[i] >= smallest) {
@@ -169,10 +169,10 @@ public final class SamplingRule {
         if (sampling.topP() < 1) {
             dropTail(scaled, weights, sampling.topP());
         }
-        double reach = reach(sampling.minP());
+        double maxDistance = maxDistance(sampling.minP());
         double total = 0;
         for (int i = 0; i < scaled.length; i++) {
-            if ((double) largest - scaled[i] > reach) {
+            if ((double) largest - scaled[i] > maxDistance) {
                 weights[i] = 0;
             }
             total += weights[i];
@@ -207,7 +207,7 @@ public final class SamplingRule {
     }
 
     /** How far a logit may lie below the largest under min-p; infinite for 0. */
-    static double reach(double minP) {
+    static double maxDistance(double minP) {
         return -StrictMath.log(minP);
     }
 
@@ -248,11 +248,11 @@ public final class SamplingRule {
 
     /** A number in [0, 1) that depends on the seed and the counter alone (two rounds of SplitMix64's finaliser). */
     static double uniform(long seed, long counter) {
-        long key = finish(seed + 0x9e3779b97f4a7c15L);
-        return (finish(finish(counter * 0x9e3779b97f4a7c15L + key) ^ key) >>> 11) * UNIT;
+        long key = mix(seed + 0x9e3779b97f4a7c15L);
+        return (mix(mix(counter * 0x9e3779b97f4a7c15L + key) ^ key) >>> 11) * UNIT;
     }
 
-    private static long finish(long z) {
+    private static long mix(long z) {
         long x = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
         x = (x ^ (x >>> 27)) * 0x94d049bb133111ebL;
         return x ^ (x >>> 31);

@@ -15,12 +15,12 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 final class SequenceState implements AutoCloseable {
     final KvCache cache;
     private final int[] tokens;
-    private final int scored;
+    private final int topLogProbs;
     private final Chunking chunking;
 
     private final List<TopLogProbs> scores = new ArrayList<>();
     /** The hidden state at the last token of each completed chunk. Kept only if the prompt is scored. */
-    private final List<DeviceTensor> ends = new ArrayList<>();
+    private final List<DeviceTensor> lastHiddenStates = new ArrayList<>();
 
     private int read;
 
@@ -28,13 +28,13 @@ final class SequenceState implements AutoCloseable {
      * Creates a sequence that is not prefilled yet.
      *
      * @param tokens the prompt
-     * @param scored the number of top log-probabilities per prompt token, or negative to skip scoring
+     * @param topLogProbs the number of top log-probabilities per prompt token, or negative to skip scoring
      */
-    SequenceState(int[] tokens, KvCache cache, int scored, Chunking chunking) {
+    SequenceState(int[] tokens, KvCache cache, int topLogProbs, Chunking chunking) {
         this.chunking = chunking;
         this.tokens = tokens;
         this.cache = cache;
-        this.scored = scored;
+        this.topLogProbs = topLogProbs;
     }
 
     /** The prompt. */
@@ -43,8 +43,8 @@ final class SequenceState implements AutoCloseable {
     }
 
     /** The number of top log-probabilities per prompt token, or negative if the prompt is not scored. */
-    int scored() {
-        return scored;
+    int topLogProbs() {
+        return topLogProbs;
     }
 
     /** The number of positions in completed chunks. */
@@ -64,18 +64,18 @@ final class SequenceState implements AutoCloseable {
 
     /** The last hidden state of the latest completed chunk, or null if there is none. */
     DeviceTensor end() {
-        return ends.isEmpty() ? null : ends.get(ends.size() - 1);
+        return lastHiddenStates.isEmpty() ? null : lastHiddenStates.get(lastHiddenStates.size() - 1);
     }
 
     /** Records a completed chunk with its scores and last hidden state. */
-    void add(List<TopLogProbs> chunkScores, DeviceTensor end) {
-        add();
+    void addChunk(List<TopLogProbs> chunkScores, DeviceTensor end) {
+        addChunk();
         scores.addAll(chunkScores);
-        ends.add(end);
+        lastHiddenStates.add(end);
     }
 
     /** Records a completed chunk without scores. */
-    void add() {
+    void addChunk() {
         read = chunkEnd(read);
     }
 
@@ -83,15 +83,15 @@ final class SequenceState implements AutoCloseable {
      * Returns the number of positions that {@code other} can reuse: those of the completed chunks common to both
      * prompts.
      */
-    int shared(SequenceState other) {
-        if (other.scored > scored) {
+    int sharedLength(SequenceState other) {
+        if (other.topLogProbs > topLogProbs) {
             return 0;
         }
-        int most = Math.min(read, other.tokens.length - 1);
-        int differs = Arrays.mismatch(tokens, 0, most, other.tokens, 0, most);
-        int equal = differs < 0 ? most : differs;
+        int limit = Math.min(read, other.tokens.length - 1);
+        int mismatch = Arrays.mismatch(tokens, 0, limit, other.tokens, 0, limit);
+        int commonLength = mismatch < 0 ? limit : mismatch;
         int end = 0;
-        while (end < equal && chunkEnd(end) <= equal && chunkEnd(end) == other.chunkEnd(end)) {
+        while (end < commonLength && chunkEnd(end) <= commonLength && chunkEnd(end) == other.chunkEnd(end)) {
             end = chunkEnd(end);
         }
         return end;
@@ -100,23 +100,23 @@ final class SequenceState implements AutoCloseable {
     /**
      * Copies another sequence's scores and last hidden states up to a chunk boundary. The caller copies the KV cache.
      */
-    void follow(SequenceState from, int upTo, UnaryOperator<DeviceTensor> copy) {
+    void copyPrefix(SequenceState from, int upTo, UnaryOperator<DeviceTensor> copy) {
         while (read < upTo) {
-            if (scored < 0) {
-                add();
+            if (topLogProbs < 0) {
+                addChunk();
                 continue;
             }
-            List<TopLogProbs> taken = from.scores.subList(read, chunkEnd(read)).stream()
-                    .map(score -> score.first(scored))
+            List<TopLogProbs> copied = from.scores.subList(read, chunkEnd(read)).stream()
+                    .map(score -> score.limit(topLogProbs))
                     .toList();
-            add(taken, copy.apply(from.ends.get(ends.size())));
+            addChunk(copied, copy.apply(from.lastHiddenStates.get(lastHiddenStates.size())));
         }
     }
 
     @Override
     public void close() {
-        ends.forEach(DeviceTensor::close);
-        ends.clear();
+        lastHiddenStates.forEach(DeviceTensor::close);
+        lastHiddenStates.clear();
         cache.close();
     }
 }

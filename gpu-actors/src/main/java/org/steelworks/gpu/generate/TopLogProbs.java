@@ -28,14 +28,14 @@ public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
         double sum = 0;
         for (float logit : logits) {
             double distance = largest - logit;
-            sum += distance > FastExp.REACH ? 0 : FastExp.ofMinus(distance);
+            sum += distance > FastExp.MAX_DISTANCE ? 0 : FastExp.ofMinus(distance);
         }
-        double all = largest + StrictMath.log(sum);
+        double logSumExp = largest + StrictMath.log(sum);
         int[] ids = mostLikely(logits, Math.min(count, logits.length));
         return new TopLogProbs(
-                logits[id] - all,
+                logits[id] - logSumExp,
                 ids,
-                Arrays.stream(ids).mapToDouble(other -> logits[other] - all).toArray());
+                Arrays.stream(ids).mapToDouble(other -> logits[other] - logSumExp).toArray());
     }
 
     /** Returns the top ids, preferring the lower id on ties. Uses insertion sort, since {@code count} is small. */
@@ -46,18 +46,18 @@ public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
             if (found == count && (count == 0 || logits[id] <= logits[best[count - 1]])) {
                 continue;
             }
-            int place = found < count ? found++ : count - 1;
-            while (place > 0 && logits[id] > logits[best[place - 1]]) {
-                best[place] = best[place - 1];
-                place--;
+            int index = found < count ? found++ : count - 1;
+            while (index > 0 && logits[id] > logits[best[index - 1]]) {
+                best[index] = best[index - 1];
+                index--;
             }
-            best[place] = id;
+            best[index] = id;
         }
         return best;
     }
 
     /** Keeps only the first {@code count} alternatives. */
-    TopLogProbs first(int count) {
+    TopLogProbs limit(int count) {
         return count >= ids.length
                 ? this
                 : new TopLogProbs(logProb, Arrays.copyOf(ids, count), Arrays.copyOf(logProbs, count));

@@ -20,14 +20,14 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 public final class TorchDecoder implements Decoder<SequenceState> {
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
-    private final PrefixCache<SequenceState> finished;
+    private final PrefixCache<SequenceState> prefixCache;
     private ByteBuffer logits = AlignedBuffers.allocate(0);
 
-    /** @param remembered the size of the prefix cache in bytes */
-    public TorchDecoder(SteelDecoder decoder, DeviceVectors weights, long remembered) {
+    /** @param prefixCacheBytes the size of the prefix cache in bytes */
+    public TorchDecoder(SteelDecoder decoder, DeviceVectors weights, long prefixCacheBytes) {
         this.decoder = decoder;
         this.weights = weights;
-        this.finished = new PrefixCache<>(decoder.mixesPositions() ? 0 : remembered, SequenceState::close);
+        this.prefixCache = new PrefixCache<>(decoder.mixesPositions() ? 0 : prefixCacheBytes, SequenceState::close);
     }
 
     @Override
@@ -36,57 +36,57 @@ public final class TorchDecoder implements Decoder<SequenceState> {
     }
 
     @Override
-    public SequenceState open(int[] prompt, int capacity, int scored) {
-        return new SequenceState(prompt, decoder.cache(capacity), scored, Chunking.of(decoder.placement()));
+    public SequenceState open(int[] prompt, int capacity, int topLogProbs) {
+        return new SequenceState(prompt, decoder.cache(capacity), topLogProbs, Chunking.of(decoder.placement()));
     }
 
     @Override
-    public Prefilled prefill(SequenceState text, Collection<SequenceState> others, BooleanSupplier cancelled) {
+    public Prefilled prefill(SequenceState sequence, Collection<SequenceState> others, BooleanSupplier cancelled) {
         // a non-causal model prefills the whole prompt in one pass, as in training
         if (!decoder.mixesPositions()) {
-            take(text, others);
+            reusePrefix(sequence, others);
         }
-        int[] prompt = text.tokens();
-        int from = text.read();
-        int end = decoder.mixesPositions() ? prompt.length : text.chunkEnd(from);
+        int[] prompt = sequence.tokens();
+        int from = sequence.read();
+        int end = decoder.mixesPositions() ? prompt.length : sequence.chunkEnd(from);
         int[] ids = Arrays.copyOfRange(prompt, from, end);
-        try (DeviceTensor h = decoder.read(ids, weights, text.cache, cancelled)) {
-            List<TopLogProbs> scores = scores(text, h, ids);
+        try (DeviceTensor h = decoder.read(ids, weights, sequence.cache, cancelled)) {
+            List<TopLogProbs> scores = scores(sequence, h, ids);
             if (end == prompt.length) {
-                decoder.logitsBehind(h, weights, logits(1), cancelled);
+                decoder.nextTokenLogits(h, weights, logits(1), cancelled);
                 // the first token has no score
                 return new Prefilled(
                         ids.length,
                         row(0),
-                        Stream.concat(text.scores().stream(), scores.stream())
+                        Stream.concat(sequence.scores().stream(), scores.stream())
                                 .skip(1)
                                 .toList());
             }
-            if (text.scored() < 0) {
-                text.add();
+            if (sequence.topLogProbs() < 0) {
+                sequence.addChunk();
             } else {
-                text.add(scores, decoder.lastPosition(h));
+                sequence.addChunk(scores, decoder.lastPosition(h));
             }
             return new Prefilled(ids.length, null, List.of());
         }
     }
 
-    private void take(SequenceState text, Collection<SequenceState> others) {
-        SequenceState alike = finished.longest(others, other -> other.shared(text), text.read());
-        if (alike != null) {
-            int end = alike.shared(text);
-            decoder.copy(alike.cache, text.cache, end);
-            text.follow(alike, end, decoder::lastPosition);
+    private void reusePrefix(SequenceState sequence, Collection<SequenceState> others) {
+        SequenceState match = prefixCache.longestMatch(others, other -> other.sharedLength(sequence), sequence.read());
+        if (match != null) {
+            int end = match.sharedLength(sequence);
+            decoder.copy(match.cache, sequence.cache, end);
+            sequence.copyPrefix(match, end, decoder::lastPosition);
         }
     }
 
-    private List<TopLogProbs> scores(SequenceState text, DeviceTensor h, int... ids) {
-        if (text.scored() < 0) {
+    private List<TopLogProbs> scores(SequenceState sequence, DeviceTensor h, int... ids) {
+        if (sequence.topLogProbs() < 0) {
             return List.of();
         }
-        DeviceTensor end = text.end();
+        DeviceTensor end = sequence.end();
         try (DeviceTensor first = end == null ? decoder.beforeFirst() : null) {
-            return Arrays.stream(decoder.alternatives(end == null ? first : end, h, ids, weights, text.scored()))
+            return Arrays.stream(decoder.alternatives(end == null ? first : end, h, ids, weights, sequence.topLogProbs()))
                     .map(TopLogProbs::of)
                     .toList();
         }
@@ -94,7 +94,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
 
     @Override
     public List<float[]> step(List<SequenceState> sequences, int[] ids, int rows) {
-        List<KvCache> caches = sequences.stream().map(text -> text.cache).toList();
+        List<KvCache> caches = sequences.stream().map(sequence -> sequence.cache).toList();
         decoder.step(ids, weights, caches, rows, logits(rows), () -> false);
         return IntStream.range(0, ids.length).mapToObj(this::row).toList();
     }
@@ -114,22 +114,22 @@ public final class TorchDecoder implements Decoder<SequenceState> {
     }
 
     @Override
-    public void finish(SequenceState text) {
-        if (text.read() == 0) {
-            text.close();
+    public void finish(SequenceState sequence) {
+        if (sequence.read() == 0) {
+            sequence.close();
         } else {
-            text.cache.truncate(text.read());
-            finished.keep(text, decoder.decoding().cacheBytes(text.cache.capacity()));
+            sequence.cache.truncate(sequence.read());
+            prefixCache.put(sequence, decoder.decoding().cacheBytes(sequence.cache.capacity()));
         }
     }
 
     @Override
-    public void discard(SequenceState text) {
-        text.close();
+    public void discard(SequenceState sequence) {
+        sequence.close();
     }
 
     @Override
     public void clear() {
-        finished.clear();
+        prefixCache.clear();
     }
 }

@@ -18,16 +18,16 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
     /** A prompt with its KV cache and prefill results. */
     public static final class Sequence {
         private final int[] prompt;
-        private final int scored;
+        private final int topLogProbs;
         private final PagedCache cache;
         /** The log-probabilities of the prompt tokens from index 1. */
         private final List<TopLogProbs> scores = new ArrayList<>();
         /** The logits after the prompt, or null until prefill is complete. */
         private float[] logits;
 
-        private Sequence(int[] prompt, int scored, PagedCache cache) {
+        private Sequence(int[] prompt, int topLogProbs, PagedCache cache) {
             this.prompt = prompt;
-            this.scored = scored;
+            this.topLogProbs = topLogProbs;
             this.cache = cache;
         }
 
@@ -36,24 +36,24 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
          * logits are needed.
          */
         private int sharedWith(Sequence other) {
-            if (other.scored < scored) {
+            if (other.topLogProbs < topLogProbs) {
                 return 0;
             }
             if (other.logits != null && Arrays.equals(prompt, other.prompt)) {
                 return prompt.length;
             }
-            int common = other.cache.common(prompt);
-            return scored < 0 ? Math.min(common, prompt.length - 1) : Math.min(common - 1, other.scores.size());
+            int common = other.cache.commonPrefixLength(prompt);
+            return topLogProbs < 0 ? Math.min(common, prompt.length - 1) : Math.min(common - 1, other.scores.size());
         }
     }
 
     private final VectorModel model;
-    private final PrefixCache<Sequence> finished;
+    private final PrefixCache<Sequence> prefixCache;
 
-    /** @param remembered the size of the prefix cache in bytes */
-    public VectorDecoder(VectorModel model, long remembered) {
+    /** @param prefixCacheBytes the size of the prefix cache in bytes */
+    public VectorDecoder(VectorModel model, long prefixCacheBytes) {
         this.model = model;
-        this.finished = new PrefixCache<>(remembered, sequence -> {});
+        this.prefixCache = new PrefixCache<>(prefixCacheBytes, sequence -> {});
     }
 
     @Override
@@ -62,13 +62,13 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
     }
 
     @Override
-    public Sequence open(int[] prompt, int capacity, int scored) {
-        return new Sequence(prompt, scored, new PagedCache(model.spec()));
+    public Sequence open(int[] prompt, int capacity, int topLogProbs) {
+        return new Sequence(prompt, topLogProbs, new PagedCache(model.spec()));
     }
 
     @Override
     public Prefilled prefill(Sequence sequence, Collection<Sequence> others, BooleanSupplier cancelled) {
-        takePrefix(sequence, others);
+        reusePrefix(sequence, others);
         int[] prompt = sequence.prompt;
         int from = sequence.cache.length();
         int rows = Math.min(prompt.length - from, CHUNK);
@@ -76,29 +76,29 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
             model.read(
                     List.of(new VectorModel.Part(sequence.cache, Arrays.copyOfRange(prompt, from, from + rows))),
                     cancelled);
-            int first = sequence.scored < 0 ? prompt.length - 1 - from : 0;
+            int first = sequence.topLogProbs < 0 ? prompt.length - 1 - from : 0;
             model.logits(first, rows, (logits, row) -> {
                 if (from + row + 1 == prompt.length) {
                     sequence.logits = logits;
                 } else {
-                    sequence.scores.add(TopLogProbs.of(logits, prompt[from + row + 1], sequence.scored));
+                    sequence.scores.add(TopLogProbs.of(logits, prompt[from + row + 1], sequence.topLogProbs));
                 }
             });
         }
         return new Prefilled(rows, sequence.logits == null ? null : sequence.logits.clone(), sequence.scores);
     }
 
-    private void takePrefix(Sequence sequence, Collection<Sequence> others) {
-        Sequence alike = finished.longest(others, sequence::sharedWith, sequence.cache.length());
-        if (alike == null) {
+    private void reusePrefix(Sequence sequence, Collection<Sequence> others) {
+        Sequence match = prefixCache.longestMatch(others, sequence::sharedWith, sequence.cache.length());
+        if (match == null) {
             return;
         }
-        int positions = sequence.sharedWith(alike);
-        sequence.cache.take(alike.cache, positions);
-        sequence.logits = positions == sequence.prompt.length ? alike.logits : null;
+        int positions = sequence.sharedWith(match);
+        sequence.cache.copyPrefix(match.cache, positions);
+        sequence.logits = positions == sequence.prompt.length ? match.logits : null;
         sequence.scores.clear();
-        if (sequence.scored >= 0) {
-            alike.scores.stream().limit(positions).forEach(score -> sequence.scores.add(score.first(sequence.scored)));
+        if (sequence.topLogProbs >= 0) {
+            match.scores.stream().limit(positions).forEach(score -> sequence.scores.add(score.limit(sequence.topLogProbs)));
         }
     }
 
@@ -108,15 +108,15 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
                 .mapToObj(i -> new VectorModel.Part(sequences.get(i).cache, new int[] {ids[i]}))
                 .toList();
         model.read(parts, () -> false);
-        List<float[]> all = new ArrayList<>();
-        model.logits(0, ids.length, (logits, row) -> all.add(logits));
-        return all;
+        List<float[]> results = new ArrayList<>();
+        model.logits(0, ids.length, (logits, row) -> results.add(logits));
+        return results;
     }
 
     @Override
     public void finish(Sequence sequence) {
-        long logits = (long) spec().vocabSize() * Float.BYTES;
-        finished.keep(sequence, PagedCache.bytes(spec(), sequence.cache.length()) + logits);
+        long logitBytes = (long) spec().vocabSize() * Float.BYTES;
+        prefixCache.put(sequence, PagedCache.bytes(spec(), sequence.cache.length()) + logitBytes);
     }
 
     @Override
@@ -124,6 +124,6 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
 
     @Override
     public void clear() {
-        finished.clear();
+        prefixCache.clear();
     }
 }

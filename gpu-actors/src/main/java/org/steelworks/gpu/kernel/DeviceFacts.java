@@ -78,7 +78,7 @@ public final class DeviceFacts {
     }
 
     /** Whether the device has native bf16 multiplication. */
-    public static boolean multipliesBfloat16(Placement placement) {
+    public static boolean hasNativeBf16(Placement placement) {
         if (placement == Placement.CUDA) {
             return true;
         }

@@ -19,7 +19,7 @@ import org.steelworks.gpu.tensor.Placement;
  * results.
  */
 public final class DeviceThread implements AutoCloseable {
-    private record Task(String what, Runnable body, CompletableFuture<?> future) {}
+    private record Task(String name, Runnable body, CompletableFuture<?> future) {}
 
     private static final Task END = new Task("end", () -> {}, new CompletableFuture<Void>());
 
@@ -82,31 +82,31 @@ public final class DeviceThread implements AutoCloseable {
     /**
      * Queues a task.
      *
-     * @param what the task's name, for errors
+     * @param name the task's name, for errors
      * @throws RejectedExecutionException when the queue is full or the thread is closed: the task will not run
      */
-    public <T> CompletableFuture<T> submit(String what, Callable<T> body) {
+    public <T> CompletableFuture<T> submit(String name, Callable<T> body) {
         CompletableFuture<T> future = new CompletableFuture<>();
-        Task task = new Task(what, () -> complete(future, body), future);
+        Task task = new Task(name, () -> complete(future, body), future);
         synchronized (this) {
             if (closed) {
-                throw new RejectedExecutionException("the device thread is closed, " + what + " does not run");
+                throw new RejectedExecutionException("the device thread is closed, " + name + " does not run");
             }
             if (!queue.offer(task)) {
                 throw new RejectedExecutionException("the device thread's queue of " + queue.size() + " tasks is full, "
-                        + what + " does not run: wait for an earlier task first");
+                        + name + " does not run: wait for an earlier task first");
             }
         }
         return future;
     }
 
     /** Runs a task, waits for it and rethrows any exception. Must not be called from the device thread. */
-    public <T> T call(String what, Callable<T> body) {
+    public <T> T call(String name, Callable<T> body) {
         if (Thread.currentThread() == thread) {
-            throw new IllegalStateException("the device thread cannot wait for itself in " + what);
+            throw new IllegalStateException("the device thread cannot wait for itself in " + name);
         }
         try {
-            return submit(what, body).join();
+            return submit(name, body).join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RuntimeException cause) {
                 throw cause;
@@ -114,7 +114,7 @@ public final class DeviceThread implements AutoCloseable {
             if (e.getCause() instanceof Error cause) {
                 throw cause;
             }
-            throw new IllegalStateException(what + " failed on the device thread: " + e.getCause(), e.getCause());
+            throw new IllegalStateException(name + " failed on the device thread: " + e.getCause(), e.getCause());
         }
     }
 
@@ -139,9 +139,9 @@ public final class DeviceThread implements AutoCloseable {
                 running = false;
             }
         }
-        for (Task left = queue.poll(); left != null; left = queue.poll()) {
-            left.future.completeExceptionally(
-                    new RejectedExecutionException("the device thread was interrupted before " + left.what));
+        for (Task pending = queue.poll(); pending != null; pending = queue.poll()) {
+            pending.future.completeExceptionally(
+                    new RejectedExecutionException("the device thread was interrupted before " + pending.name));
         }
     }
 
@@ -150,7 +150,7 @@ public final class DeviceThread implements AutoCloseable {
     }
 
     /** The number of queued tasks. */
-    public int waiting() {
+    public int queueSize() {
         return queue.size();
     }
 

@@ -18,7 +18,7 @@ public final class GemmRate {
     private static final int SIZE = 256;
     private static final int CUDA_SIZE = 8_192;
     private static final int TRIES = 64;
-    private static final long LONGEST_NS = 200_000_000L;
+    private static final long MAX_NS = 200_000_000L;
 
     private GemmRate() {}
 
@@ -32,15 +32,15 @@ public final class GemmRate {
         int size = placement == Placement.CUDA ? CUDA_SIZE : SIZE;
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor matrix = scope.own(library.memory().zeros(size, size));
-            if (precision == TrainSpec.Precision.BF16_MIXED && DeviceFacts.multipliesBfloat16(placement)) {
+            if (precision == TrainSpec.Precision.BF16_MIXED && DeviceFacts.hasNativeBf16(placement)) {
                 matrix = scope.own(library.kernel("narrow").call(matrix));
             }
             Kernel square = library.kernel("square_and_wait");
             square.run(matrix);
             long best = Long.MAX_VALUE;
-            long beganNs = nanoTime.getAsLong();
-            long nowNs = beganNs;
-            for (int i = 0; i < TRIES && nowNs - beganNs < LONGEST_NS; i++) {
+            long startNs = nanoTime.getAsLong();
+            long nowNs = startNs;
+            for (int i = 0; i < TRIES && nowNs - startNs < MAX_NS; i++) {
                 long fromNs = nowNs;
                 square.run(matrix);
                 nowNs = nanoTime.getAsLong();

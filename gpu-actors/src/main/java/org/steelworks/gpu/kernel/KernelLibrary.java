@@ -142,8 +142,8 @@ public final class KernelLibrary implements AutoCloseable {
     }
 
     /** Returns the mode argument for kernels that write a gradient. True accumulates, and false overwrites. */
-    public DeviceTensor mode(boolean adding) {
-        return adding ? add : overwrite;
+    public DeviceTensor mode(boolean accumulate) {
+        return accumulate ? add : overwrite;
     }
 
     @Override

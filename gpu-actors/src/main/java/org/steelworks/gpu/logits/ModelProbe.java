@@ -50,8 +50,8 @@ public final class ModelProbe implements AutoCloseable {
      */
     public HostTensor logits(HostTensor inputIds, BooleanSupplier cancelled) {
         MicroBatch batch = batch(inputIds, inputIds);
-        int vocabulary = decoder.table().spec().vocabSize();
-        Shape shape = Shape.of(batch.batch(), batch.length(), vocabulary);
+        int vocabSize = decoder.table().spec().vocabSize();
+        Shape shape = Shape.of(batch.batch(), batch.length(), vocabSize);
         ByteBuffer out = AlignedBuffers.allocate(DType.F32, shape.elements());
         try (DeviceVectors views = decoder.bind(weights)) {
             decoder.logits(batch, views, out, cancelled);
@@ -104,34 +104,34 @@ public final class ModelProbe implements AutoCloseable {
         HostTensor logProbs;
         try (DeviceVectors views = decoder.bind(weights);
                 DeviceVectors sums =
-                        decoder.placement().shared() ? decoder.mirror(gradient) : decoder.gradientAlone()) {
+                        decoder.placement().shared() ? decoder.mirror(gradient) : decoder.deviceOnlyGradient()) {
             SectionListener storing = section -> sums.store(section, gradient);
             if (objective.kind() == RunKind.SFT) {
-                logProbs = rows.sums(decoder.seen(rows.batch(), views, cancelled));
-                CausalLmLoss mean = CausalLmLoss.plain(MicroBatch.NOT_LEARNT);
-                GradientTarget whole = new GradientTarget(sums, false, 1);
+                logProbs = rows.sums(decoder.tokenScores(rows.batch(), views, cancelled));
+                CausalLmLoss mean = CausalLmLoss.plain(MicroBatch.IGNORE_INDEX);
+                GradientTarget target = new GradientTarget(sums, false, 1);
                 loss = (grads
-                                ? decoder.forwardBackward(rows.batch(), views, mean, whole, 0, storing, cancelled)
+                                ? decoder.forwardBackward(rows.batch(), views, mean, target, 0, storing, cancelled)
                                 : decoder.loss(rows.batch(), views, mean, cancelled))
                         .value();
             } else {
-                TokenObjective asked = rows.objective(objective, batch -> reference.seen(batch, cancelled));
-                TokenObjective.Seen seen = decoder.seen(rows.batch(), views, asked.wantsEntropy(), cancelled);
-                logProbs = rows.sums(seen);
-                TokenObjective.Weighed weighed = asked.weigh(seen);
-                loss = weighed.loss() / weighed.counted();
+                TokenObjective tokenObjective = rows.objective(objective, batch -> reference.tokenScores(batch, cancelled));
+                TokenObjective.Seen tokenScores = decoder.tokenScores(rows.batch(), views, tokenObjective.needsEntropy(), cancelled);
+                logProbs = rows.sums(tokenScores);
+                TokenObjective.Weighed result = tokenObjective.evaluate(tokenScores);
+                loss = result.loss() / result.count();
                 if (grads) {
-                    GradientTarget mean = new GradientTarget(sums, false, 1.0 / weighed.counted());
-                    decoder.forwardBackward(rows.batch(), views, asked, mean, 0, storing, cancelled);
+                    GradientTarget mean = new GradientTarget(sums, false, 1.0 / result.count());
+                    decoder.forwardBackward(rows.batch(), views, tokenObjective, mean, 0, storing, cancelled);
                 }
             }
         }
         return new Update(loss, logProbs, grads ? gradient.tensors() : Map.of());
     }
 
-    private TokenObjective.Seen seen(MicroBatch batch, BooleanSupplier cancelled) {
+    private TokenObjective.Seen tokenScores(MicroBatch batch, BooleanSupplier cancelled) {
         try (DeviceVectors views = decoder.bind(weights)) {
-            return decoder.seen(batch, views, cancelled);
+            return decoder.tokenScores(batch, views, cancelled);
         }
     }
 

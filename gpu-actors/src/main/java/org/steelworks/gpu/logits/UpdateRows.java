@@ -23,16 +23,16 @@ import org.steelworks.gpu.objective.TokenObjective;
  * @param batch all rows. For DPO, chosen and rejected rows alternate.
  * @param order the input row index of each batch row
  * @param advantages the advantage of each row for GRPO, otherwise null
- * @param before the old policy's log-probability at each position, or null if every ratio is 1
+ * @param oldLogProbs the old policy's log-probability at each position, or null if every ratio is 1
  */
-public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, float[] before) {
+public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, float[] oldLogProbs) {
     public static final String IDS = "input_ids";
     public static final String MASK = "attention_mask";
     public static final String LABELS = "labels";
-    public static final String PROMPT = "prompt_length";
+    public static final String PROMPT_LENGTH = "prompt_length";
     public static final String ADVANTAGES = "advantages";
-    public static final String BEFORE = "old_logp";
-    public static final String ANSWERS = "response_mask";
+    public static final String OLD_LOG_PROBS = "old_logp";
+    public static final String RESPONSE_MASK = "response_mask";
 
     /**
      * Builds the rows from named input tensors.
@@ -57,7 +57,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         return kind == RunKind.SFT
                 ? rows
                 : new UpdateRows(
-                        rows.batch.inGroups(kind == RunKind.DPO ? 2 : grid.rows), order, rows.advantages, rows.before);
+                        rows.batch.inGroups(kind == RunKind.DPO ? 2 : grid.rows), order, rows.advantages, rows.oldLogProbs);
     }
 
     /**
@@ -73,25 +73,25 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                             throw new IllegalArgumentException("SFT uses the next-token loss");
                         },
                         dpo -> {
-                            TokenObjective.Seen seen = reference.apply(batch);
+                            TokenObjective.Seen scores = reference.apply(batch);
                             return new DpoLoss(
                                     dpo,
-                                    IntStream.range(0, seen.rows())
-                                            .mapToDouble(seen::sum)
+                                    IntStream.range(0, scores.rows())
+                                            .mapToDouble(scores::sum)
                                             .toArray());
                         },
                         grpo -> new GrpoLoss(
                                 grpo,
                                 advantages,
-                                before,
+                                oldLogProbs,
                                 grpo.kl() == 0 ? null : reference.apply(batch).logProbs()));
     }
 
     /** Returns the summed target log-probabilities of each input row, fp32 [B], named {@code logps}. */
-    HostTensor sums(TokenObjective.Seen seen) {
+    HostTensor sums(TokenObjective.Seen scores) {
         ByteBuffer sums = AlignedBuffers.allocate(DType.F32, order.length);
         for (int row = 0; row < order.length; row++) {
-            sums.putFloat(order[row] * Float.BYTES, (float) seen.sum(row));
+            sums.putFloat(order[row] * Float.BYTES, (float) scores.sum(row));
         }
         return new HostTensor("logps", DType.F32, Shape.of(order.length), sums);
     }
@@ -124,56 +124,56 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
     /** The input tensors with their batch shape. */
     private record Grid(Map<String, HostTensor> tensors, int rows, int length) {
         UpdateRows labelled(int[] order) {
-            double[] labels = like(LABELS);
+            double[] labels = valuesShapedLikeIds(LABELS);
             long[] targets = new long[rows * length];
             for (int i = 0; i < targets.length; i++) {
                 // labels are aligned with the input ids, so targets are the labels shifted left by one
-                targets[i] = i % length == length - 1 ? MicroBatch.NOT_LEARNT : (long) labels[i + 1];
+                targets[i] = i % length == length - 1 ? MicroBatch.IGNORE_INDEX : (long) labels[i + 1];
             }
             return new UpdateRows(batch(targets, order), order, null, null);
         }
 
         UpdateRows answers(int[] order) {
-            double[] mask = values(required(tensors, ANSWERS));
-            int answer = mask.length / rows;
-            double[] prompts = perRow(PROMPT, 1);
-            double[] advantages = perRow(ADVANTAGES, answer);
-            double[] old = tensors.containsKey(BEFORE) ? perRow(BEFORE, answer) : null;
+            double[] mask = values(required(tensors, RESPONSE_MASK));
+            int responseLength = mask.length / rows;
+            double[] promptLengths = broadcast(PROMPT_LENGTH, 1);
+            double[] advantages = broadcast(ADVANTAGES, responseLength);
+            double[] old = tensors.containsKey(OLD_LOG_PROBS) ? broadcast(OLD_LOG_PROBS, responseLength) : null;
             long[] ids = ids();
             long[] targets = new long[ids.length];
-            Arrays.fill(targets, MicroBatch.NOT_LEARNT);
-            double[] ofRow = new double[rows];
-            float[] before = old == null ? null : new float[ids.length];
+            Arrays.fill(targets, MicroBatch.IGNORE_INDEX);
+            double[] rowAdvantages = new double[rows];
+            float[] oldLogProbs = old == null ? null : new float[ids.length];
             for (int row = 0; row < rows; row++) {
                 double advantage = Double.NaN;
-                for (int i = 0; i < answer; i++) {
-                    int token = (int) prompts[row] + i;
-                    if (mask[row * answer + i] == 0) {
+                for (int i = 0; i < responseLength; i++) {
+                    int token = (int) promptLengths[row] + i;
+                    if (mask[row * responseLength + i] == 0) {
                         continue;
                     }
                     if (token < 1 || token >= length) {
                         throw new IllegalArgumentException(
                                 "row " + row + ": token " + i + " of the answer is at position " + token + " of "
-                                        + length + "; check " + PROMPT + " and " + ANSWERS);
+                                        + length + "; check " + PROMPT_LENGTH + " and " + RESPONSE_MASK);
                     }
-                    double here = advantages[row * answer + i];
-                    if (!Double.isNaN(advantage) && here != advantage) {
+                    double tokenAdvantage = advantages[row * responseLength + i];
+                    if (!Double.isNaN(advantage) && tokenAdvantage != advantage) {
                         throw new IllegalArgumentException("row " + row + ": " + ADVANTAGES
                                 + " differ within one answer; each answer needs a single value");
                     }
-                    advantage = here;
-                    int at = row * length + token - 1;
-                    targets[at] = ids[at + 1];
-                    if (before != null) {
-                        before[at] = (float) old[row * answer + i];
+                    advantage = tokenAdvantage;
+                    int index = row * length + token - 1;
+                    targets[index] = ids[index + 1];
+                    if (oldLogProbs != null) {
+                        oldLogProbs[index] = (float) old[row * responseLength + i];
                     }
                 }
-                ofRow[row] = Double.isNaN(advantage) ? 0 : advantage;
+                rowAdvantages[row] = Double.isNaN(advantage) ? 0 : advantage;
             }
-            return new UpdateRows(batch(targets, order), order, ofRow, before);
+            return new UpdateRows(batch(targets, order), order, rowAdvantages, oldLogProbs);
         }
 
-        private double[] like(String name) {
+        private double[] valuesShapedLikeIds(String name) {
             HostTensor tensor = required(tensors, name);
             if (!tensor.shape().equals(tensors.get(IDS).shape())) {
                 throw new IllegalArgumentException("tensor " + name + " has shape " + tensor.shape() + ", " + IDS + " "
@@ -183,24 +183,24 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         }
 
         /** Broadcasts a scalar, per-row or full tensor to [rows, columns]. */
-        private double[] perRow(String name, int columns) {
+        private double[] broadcast(String name, int columns) {
             HostTensor tensor = required(tensors, name);
-            double[] given = values(tensor);
-            double[] wide = new double[rows * columns];
-            for (int i = 0; i < wide.length; i++) {
-                if (given.length == wide.length) {
-                    wide[i] = given[i];
-                } else if (given.length == rows) {
-                    wide[i] = given[i / columns];
-                } else if (given.length == 1) {
-                    wide[i] = given[0];
+            double[] source = values(tensor);
+            double[] expanded = new double[rows * columns];
+            for (int i = 0; i < expanded.length; i++) {
+                if (source.length == expanded.length) {
+                    expanded[i] = source[i];
+                } else if (source.length == rows) {
+                    expanded[i] = source[i / columns];
+                } else if (source.length == 1) {
+                    expanded[i] = source[0];
                 } else {
                     throw new IllegalArgumentException("tensor " + name + " has shape " + tensor.shape() + "; it needs "
-                            + (columns == 1 ? "" : rows + " x " + columns + " values as " + ANSWERS + " has, or ")
+                            + (columns == 1 ? "" : rows + " x " + columns + " values as " + RESPONSE_MASK + " has, or ")
                             + "one for each of " + rows + " rows");
                 }
             }
-            return wide;
+            return expanded;
         }
 
         private long[] ids() {
@@ -210,7 +210,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
 
         private MicroBatch batch(long[] targets, int[] order) {
             int[] ends = ends();
-            if (Arrays.stream(targets).allMatch(target -> target == MicroBatch.NOT_LEARNT)) {
+            if (Arrays.stream(targets).allMatch(target -> target == MicroBatch.IGNORE_INDEX)) {
                 throw new IllegalArgumentException("no token is a training target, so there is no loss");
             }
             return MicroBatch.of(ordered(ids(), order), ordered(targets, order), rows)
@@ -231,7 +231,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
             if (tensors.get(MASK) == null) {
                 return ends;
             }
-            double[] mask = like(MASK);
+            double[] mask = valuesShapedLikeIds(MASK);
             for (int row = 0; row < rows; row++) {
                 int end = 0;
                 while (end < length && mask[row * length + end] != 0) {

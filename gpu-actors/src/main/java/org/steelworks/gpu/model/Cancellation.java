@@ -4,9 +4,9 @@ import java.util.function.BooleanSupplier;
 
 /** A cancellation flag that is checked between kernel calls. */
 record Cancellation(BooleanSupplier cancelled) {
-    void check(String before) {
+    void check(String nextStage) {
         if (cancelled.getAsBoolean()) {
-            throw new ComputeCancelled(before);
+            throw new ComputeCancelled(nextStage);
         }
     }
 }

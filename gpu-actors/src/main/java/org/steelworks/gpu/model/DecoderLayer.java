@@ -20,9 +20,9 @@ final class DecoderLayer implements Layer {
      *
      * @param cos the rotary cosines
      * @param sin the rotary sines
-     * @param parts the attention segments, or null if each row is a single sequence
+     * @param segments the attention segments, or null if each row is a single sequence
      */
-    record Places(DeviceTensor cos, DeviceTensor sin, DeviceTensor parts) {}
+    record Places(DeviceTensor cos, DeviceTensor sin, DeviceTensor segments) {}
 
     /** The activations that attention saves for its backward pass. */
     private record Attention(
@@ -46,7 +46,7 @@ final class DecoderLayer implements Layer {
     }
 
     /** The leaves and output of a mixture's autograd graph. */
-    private record Graph(DeviceTensor y, DeviceTensor matrices, DeviceTensor plain, DeviceTensor out) {}
+    private record Graph(DeviceTensor y, DeviceTensor matrices, DeviceTensor fp32Weights, DeviceTensor out) {}
 
     /** The activations that a dense feed-forward block saves for its backward pass. */
     private record Dense(DeviceTensor both, DeviceTensor gate) {}
@@ -55,7 +55,7 @@ final class DecoderLayer implements Layer {
         private final TensorScope scope = new TensorScope();
         private final DeviceVectors weights;
         private final int section;
-        private final Places places;
+        private final Places positions;
         private final DeviceTensor input;
         private DeviceTensor matmul;
         private Attention attention;
@@ -63,10 +63,10 @@ final class DecoderLayer implements Layer {
         private Graph graph;
         private DeviceTensor out;
 
-        private Kept(DeviceVectors weights, int section, DeviceTensor input, Places places) {
+        private Kept(DeviceVectors weights, int section, DeviceTensor input, Places positions) {
             this.weights = weights;
             this.section = section;
-            this.places = places;
+            this.positions = positions;
             this.input = scope.own(input);
         }
 
@@ -76,8 +76,8 @@ final class DecoderLayer implements Layer {
         }
 
         @Override
-        public DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean adding) {
-            return DecoderLayer.this.backward(this, gradient, weights, sums, section, places, adding);
+        public DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean accumulate) {
+            return DecoderLayer.this.backward(this, gradient, weights, sums, section, positions, accumulate);
         }
 
         @Override
@@ -126,36 +126,36 @@ final class DecoderLayer implements Layer {
     }
 
     @Override
-    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, Places places) {
+    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, Places positions) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor matmul = narrowing.plain(weights.matmul(section), scope);
-            DeviceTensor plain = weights.fp32(section);
-            Attention attention = attention(scope, input, matmul, plain, places);
+            DeviceTensor matmul = narrowing.cast(weights.matmul(section), scope);
+            DeviceTensor fp32Weights = weights.fp32(section);
+            Attention attention = attention(scope, input, matmul, fp32Weights, positions);
             if (dense) {
                 List<DeviceTensor> results = denseForward.callAll(scope, attention.y, attention.h1, matmul, dims);
                 return scope.release(results.get(0));
             }
             DeviceTensor matrices = scope.own(mixtureMatrices.call(matmul, dims));
-            DeviceTensor mixed = scope.own(mixtureForward.call(attention.y, matrices, plain, dims));
+            DeviceTensor mixed = scope.own(mixtureForward.call(attention.y, matrices, fp32Weights, dims));
             return library.kernel("added").call(attention.h1, mixed);
         }
     }
 
     @Override
-    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, Places places) {
-        Kept trace = new Kept(weights, section, input, places);
+    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, Places positions) {
+        Kept trace = new Kept(weights, section, input, positions);
         try {
-            return fill(trace, weights, section, places);
+            return fill(trace, weights, section, positions);
         } catch (RuntimeException e) {
             trace.close();
             throw e;
         }
     }
 
-    private Trace fill(Kept trace, DeviceVectors weights, int section, Places places) {
-        DeviceTensor plain = weights.fp32(section);
-        trace.matmul = narrowing.plain(weights.matmul(section), trace.scope);
-        trace.attention = attention(trace.scope, trace.input, trace.matmul, plain, places);
+    private Trace fill(Kept trace, DeviceVectors weights, int section, Places positions) {
+        DeviceTensor fp32Weights = weights.fp32(section);
+        trace.matmul = narrowing.cast(weights.matmul(section), trace.scope);
+        trace.attention = attention(trace.scope, trace.input, trace.matmul, fp32Weights, positions);
         DeviceTensor y = trace.attention.y;
         DeviceTensor h1 = trace.attention.h1;
         if (dense) {
@@ -168,22 +168,22 @@ final class DecoderLayer implements Layer {
         DeviceTensor matrices = trace.scope.own(mixtureMatrices.call(trace.matmul, dims));
         DeviceTensor yLeaf = trace.scope.own(leaf.call(y));
         DeviceTensor matricesLeaf = trace.scope.own(leaf.call(matrices));
-        DeviceTensor plainLeaf = trace.scope.own(leaf.call(plain));
-        DeviceTensor mixed = trace.scope.own(mixtureForward.call(yLeaf, matricesLeaf, plainLeaf, dims));
-        trace.graph = new Graph(yLeaf, matricesLeaf, plainLeaf, mixed);
-        try (DeviceTensor cut = leaf.call(mixed)) {
-            trace.out = library.kernel("added").call(h1, cut);
+        DeviceTensor fp32Leaf = trace.scope.own(leaf.call(fp32Weights));
+        DeviceTensor mixed = trace.scope.own(mixtureForward.call(yLeaf, matricesLeaf, fp32Leaf, dims));
+        trace.graph = new Graph(yLeaf, matricesLeaf, fp32Leaf, mixed);
+        try (DeviceTensor detached = leaf.call(mixed)) {
+            trace.out = library.kernel("added").call(h1, detached);
         }
         return trace;
     }
 
     private Attention attention(
-            TensorScope scope, DeviceTensor input, DeviceTensor matmul, DeviceTensor plain, Places places) {
+            TensorScope scope, DeviceTensor input, DeviceTensor matmul, DeviceTensor fp32Weights, Places positions) {
         return Attention.of(
-                places.parts == null
-                        ? attentionForward.callAll(scope, input, matmul, plain, places.cos, places.sin, dims, eps)
+                positions.segments == null
+                        ? attentionForward.callAll(scope, input, matmul, fp32Weights, positions.cos, positions.sin, dims, eps)
                         : library.kernel("apart_forward")
-                                .callAll(scope, input, matmul, plain, places.cos, places.sin, dims, eps, places.parts));
+                                .callAll(scope, input, matmul, fp32Weights, positions.cos, positions.sin, dims, eps, positions.segments));
     }
 
     private DeviceTensor backward(
@@ -192,36 +192,36 @@ final class DecoderLayer implements Layer {
             DeviceVectors weights,
             DeviceVectors sums,
             int section,
-            Places places,
-            boolean adding) {
-        DeviceTensor mode = library.mode(adding);
-        DeviceTensor plain = weights.fp32(section);
-        DeviceTensor sumMatmul = sums.matmul(section);
-        DeviceTensor sumPlain = sums.fp32(section);
-        Attention kept = trace.attention;
-        try (DeviceTensor dy = feedForwardBackward(trace, gradient, plain, sumMatmul, sumPlain, mode)) {
+            Places positions,
+            boolean accumulate) {
+        DeviceTensor mode = library.mode(accumulate);
+        DeviceTensor fp32Weights = weights.fp32(section);
+        DeviceTensor matmulGradient = sums.matmul(section);
+        DeviceTensor fp32Gradient = sums.fp32(section);
+        Attention saved = trace.attention;
+        try (DeviceTensor dy = feedForwardBackward(trace, gradient, fp32Weights, matmulGradient, fp32Gradient, mode)) {
             List<DeviceTensor> arguments = new ArrayList<>(List.of(
                     gradient,
                     dy,
                     trace.input,
-                    kept.h1,
-                    kept.r,
-                    kept.heads,
-                    kept.out,
-                    kept.lse,
-                    kept.r1,
+                    saved.h1,
+                    saved.r,
+                    saved.heads,
+                    saved.out,
+                    saved.lse,
+                    saved.r1,
                     trace.matmul,
-                    plain,
-                    places.cos,
-                    places.sin,
-                    sumMatmul,
-                    sumPlain,
+                    fp32Weights,
+                    positions.cos,
+                    positions.sin,
+                    matmulGradient,
+                    fp32Gradient,
                     mode,
                     dims));
-            if (places.parts != null) {
-                arguments.add(places.parts);
+            if (positions.segments != null) {
+                arguments.add(positions.segments);
             }
-            Kernel kernel = places.parts == null ? attentionBackward : library.kernel("apart_backward");
+            Kernel kernel = positions.segments == null ? attentionBackward : library.kernel("apart_backward");
             return kernel.call(arguments.toArray(DeviceTensor[]::new));
         }
     }
@@ -229,9 +229,9 @@ final class DecoderLayer implements Layer {
     private DeviceTensor feedForwardBackward(
             Kept trace,
             DeviceTensor gradient,
-            DeviceTensor plain,
-            DeviceTensor sumMatmul,
-            DeviceTensor sumPlain,
+            DeviceTensor fp32Weights,
+            DeviceTensor matmulGradient,
+            DeviceTensor fp32Gradient,
             DeviceTensor mode) {
         if (dense) {
             return denseBackward.call(
@@ -241,14 +241,14 @@ final class DecoderLayer implements Layer {
                     trace.dense.both,
                     trace.dense.gate,
                     trace.matmul,
-                    plain,
-                    sumMatmul,
+                    fp32Weights,
+                    matmulGradient,
                     mode,
                     dims);
         }
         Graph graph = trace.graph;
         return mixtureBackward.call(
-                graph.out, graph.y, graph.matrices, graph.plain, gradient, sumMatmul, sumPlain, mode);
+                graph.out, graph.y, graph.matrices, graph.fp32Weights, gradient, matmulGradient, fp32Gradient, mode);
     }
 
     @Override
@@ -256,17 +256,17 @@ final class DecoderLayer implements Layer {
             DeviceVectors weights,
             int section,
             DeviceTensor input,
-            Places places,
+            Places positions,
             List<DeviceTensor> caches,
             DeviceTensor pasts) {
         try (TensorScope scope = new TensorScope()) {
             return cached.callWith(
                     caches,
                     input,
-                    narrowing.plain(weights.matmul(section), scope),
+                    narrowing.cast(weights.matmul(section), scope),
                     weights.fp32(section),
-                    places.cos,
-                    places.sin,
+                    positions.cos,
+                    positions.sin,
                     pasts,
                     dims,
                     eps);

@@ -37,7 +37,7 @@ public final class DeviceVectors implements AutoCloseable {
     private DeviceVectors base = this;
 
     /** The element type of each device-only vector. */
-    private Function<FlatVector, DType> aloneType = vector -> DType.F32;
+    private Function<FlatVector, DType> deviceOnlyType = vector -> DType.F32;
 
     private DeviceVectors(KernelLibrary library, ParameterTable table, FlatVectors host, boolean shared) {
         this.library = library;
@@ -65,7 +65,7 @@ public final class DeviceVectors implements AutoCloseable {
     }
 
     /** Creates zeroed, device-only fp32 vectors. */
-    static DeviceVectors alone(KernelLibrary library, ParameterTable table) {
+    static DeviceVectors deviceOnly(KernelLibrary library, ParameterTable table) {
         DeviceVectors vectors = new DeviceVectors(library, table, null, false);
         for (FlatVector vector : table.vectors()) {
             vectors.vectors[vector.ordinal()] =
@@ -85,13 +85,13 @@ public final class DeviceVectors implements AutoCloseable {
      *
      * @param library the library of a device with separate memory
      */
-    public static DeviceVectors upload(KernelLibrary library, ParameterTable table, DType matrices, Reader reader)
+    public static DeviceVectors upload(KernelLibrary library, ParameterTable table, DType matrixType, Reader reader)
             throws IOException {
         if (library.memory().placement().shared()) {
             throw new IllegalArgumentException("a device that shares the host's memory needs no upload");
         }
         DeviceVectors weights = new DeviceVectors(library, table, null, false);
-        weights.aloneType = vector -> FlatVectors.type(vector, matrices);
+        weights.deviceOnlyType = vector -> FlatVectors.type(vector, matrixType);
         ByteBuffer staging = ByteBuffer.allocateDirect(
                 table.vectors().stream().mapToInt(weights::bytes).max().orElseThrow());
         try {
@@ -99,7 +99,7 @@ public final class DeviceVectors implements AutoCloseable {
                 ByteBuffer values = staging.slice(0, weights.bytes(vector)).order(ByteOrder.LITTLE_ENDIAN);
                 reader.read(vector, values);
                 weights.vectors[vector.ordinal()] = weights.scope.own(
-                        library.input(values.clear(), weights.aloneType.apply(vector), vector.length()));
+                        library.input(values.clear(), weights.deviceOnlyType.apply(vector), vector.length()));
             }
         } catch (IOException | RuntimeException e) {
             weights.close();
@@ -113,9 +113,9 @@ public final class DeviceVectors implements AutoCloseable {
     }
 
     /** Returns a device-only bf16 copy of these fp32 vectors. */
-    DeviceVectors narrowed() {
+    DeviceVectors toBf16() {
         DeviceVectors copy = new DeviceVectors(library, table, null, false);
-        copy.aloneType = vector -> DType.BF16;
+        copy.deviceOnlyType = vector -> DType.BF16;
         Arrays.setAll(copy.vectors, v -> copy.scope.own(library.kernel("narrow").call(vectors[v])));
         return copy;
     }
@@ -146,12 +146,12 @@ public final class DeviceVectors implements AutoCloseable {
     }
 
     private int bytes(FlatVector vector) {
-        DType type = host == null ? aloneType.apply(vector) : host.dtype(vector.ordinal());
+        DType type = host == null ? deviceOnlyType.apply(vector) : host.dtype(vector.ordinal());
         return Math.toIntExact(vector.length() * type.bytes());
     }
 
     /** Marks all sections for reloading, because the host buffers have changed or are about to. */
-    public void stale() {
+    public void markStale() {
         Arrays.fill(loaded, false);
     }
 
@@ -218,8 +218,8 @@ public final class DeviceVectors implements AutoCloseable {
                 .toList();
     }
 
-    private DeviceTensor hostView(FlatVector vector, FlatVectors of) {
-        return library.view(of.bytes(vector.ordinal()), of.dtype(vector.ordinal()), vector.length());
+    private DeviceTensor hostView(FlatVector vector, FlatVectors buffers) {
+        return library.view(buffers.bytes(vector.ordinal()), buffers.dtype(vector.ordinal()), vector.length());
     }
 
     /** Returns a layer's adapter vector, or empty if the layer has no adapter. */
@@ -240,7 +240,7 @@ public final class DeviceVectors implements AutoCloseable {
     }
 
     /** The LM head matrix, which is the embedding matrix if they are tied. */
-    RowBlocks vocabulary() {
+    RowBlocks lmHead() {
         return table.spec().tied() ? embedding() : base.blocks(table.sections() - 1, VectorKind.MATMUL);
     }
 

@@ -34,7 +34,7 @@ public final class EvaluationKernels {
             "zero_sum");
 
     /** Digests of the kernels that commit c1eb0f9b used for dense models and for mixtures. */
-    private static final Set<String> RELEASED_TEXTS = Set.of(
+    private static final Set<String> RELEASED_DIGESTS = Set.of(
             "cbd9e41f29b3ca5e78d06e5736673cb16ef24ce047d7d85f78d21cc466a9722f",
             "cab37903ca78250f3d18da59440174c628ae81caaf8b9cd8eb71d9dba08af772");
 
@@ -62,9 +62,9 @@ public final class EvaluationKernels {
      * keeps the released name only for the released source.
      */
     static String name(KernelSource source, ModelSpec model, Placement placement) {
-        String text = KernelResults.NONE.name(source, of(model));
-        return placement == Placement.CUDA && !RELEASED_TEXTS.contains(text)
-                ? text
+        String digest = KernelResults.NONE.name(source, of(model));
+        return placement == Placement.CUDA && !RELEASED_DIGESTS.contains(digest)
+                ? digest
                 : KernelResults.ofResources().name(source, of(model));
     }
 }

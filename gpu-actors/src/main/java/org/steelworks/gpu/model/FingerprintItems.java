@@ -32,11 +32,11 @@ public final class FingerprintItems {
         Map<String, String> items = DeviceFacts.items(library);
         Placement placement = library.memory().placement();
         // bit equality between kernel sources is tested only on CPUs
-        KernelResults known = placement == Placement.CUDA ? KernelResults.NONE : KernelResults.ofResources();
-        items.put("kernels", known.name(library.source(), TrainingKernels.of(model, objective, arithmetic)));
-        arithmetic.nameIn(items);
+        KernelResults equivalences = placement == Placement.CUDA ? KernelResults.NONE : KernelResults.ofResources();
+        items.put("kernels", equivalences.name(library.source(), TrainingKernels.of(model, objective, arithmetic)));
+        arithmetic.recordIn(items);
         items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), placement)));
-        items.put("gradient.squares", GradientMean.SQUARES);
+        items.put("gradient.squares", GradientMean.SQUARES_ORDER);
         items.put("precision", train.precision().key());
         items.put("micro_batch", train.microBatch() + "x" + length);
         return items;

@@ -4,7 +4,7 @@ package org.steelworks.gpu.model;
  * The destination of a micro-batch's gradient.
  *
  * @param sums the gradient buffers
- * @param adding true to accumulate, false to overwrite every vector completely
+ * @param accumulate true to accumulate, false to overwrite every vector completely
  * @param factor scales the gradient. With 1 / accumulate, a leaf is the mean of its micro-batches.
  */
-public record GradientTarget(DeviceVectors sums, boolean adding, double factor) {}
+public record GradientTarget(DeviceVectors sums, boolean accumulate, double factor) {}

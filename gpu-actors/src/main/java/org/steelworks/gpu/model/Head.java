@@ -23,8 +23,8 @@ final class Head {
     /** Limits a chunk's logits to 64 MiB, unless a large vocabulary would leave too few rows per matmul. */
     private static final int CHUNK_ELEMENTS = 1 << 24;
 
-    private static final int LEAST_ROWS = 256;
-    private static final int MOST_ROWS = 1024;
+    private static final int MIN_ROWS = 256;
+    private static final int MAX_ROWS = 1024;
     /**
      * Each chunk reads the whole LM head matrix and its gradient. On a GPU, that costs more than the matmuls of a small
      * chunk.
@@ -32,12 +32,12 @@ final class Head {
     private static final int CUDA_ROWS = 4096;
 
     /** The number of rows per chunk. It affects the summation order, so it is part of the fingerprint. */
-    static int chunkRows(int vocabulary, Placement placement) {
+    static int chunkRows(int vocabSize, Placement placement) {
         if (placement == Placement.CUDA) {
             return CUDA_ROWS;
         }
-        int rows = CHUNK_ELEMENTS / vocabulary / LEAST_ROWS * LEAST_ROWS;
-        return Math.max(LEAST_ROWS, Math.min(MOST_ROWS, rows));
+        int rows = CHUNK_ELEMENTS / vocabSize / MIN_ROWS * MIN_ROWS;
+        return Math.max(MIN_ROWS, Math.min(MAX_ROWS, rows));
     }
 
     /** The inputs of a loss computation. */
@@ -65,8 +65,8 @@ final class Head {
 
     private record Kept(DeviceVectors weights, RowBlocks vocabulary, TensorScope scope) {}
 
-    /** Null unless {@link #keepVocabulary} is in effect. */
-    private Kept kept;
+    /** Null unless {@link #cacheLmHead} is in effect. */
+    private Kept cached;
 
     Head(
             KernelLibrary library,
@@ -85,53 +85,53 @@ final class Head {
         this.chunkRows = chunkRows(spec.vocabSize(), memory.placement());
     }
 
-    /** Converts a tied LM head to bf16 once and caches it until {@link #dropVocabulary}. */
-    void keepVocabulary(DeviceVectors weights) {
-        if (keeps(weights)) {
+    /** Converts a tied LM head to bf16 once and caches it until {@link #dropCachedLmHead}. */
+    void cacheLmHead(DeviceVectors weights) {
+        if (isCached(weights)) {
             return;
         }
-        dropVocabulary();
+        dropCachedLmHead();
         TensorScope scope = new TensorScope();
         try {
-            kept = new Kept(weights.base(), vocabulary(weights, scope), scope);
+            cached = new Kept(weights.base(), lmHead(weights, scope), scope);
         } catch (RuntimeException e) {
             scope.close();
             throw e;
         }
     }
 
-    void dropVocabulary() {
-        if (kept != null) {
-            kept.scope.close();
-            kept = null;
+    void dropCachedLmHead() {
+        if (cached != null) {
+            cached.scope.close();
+            cached = null;
         }
     }
 
-    private boolean keeps(DeviceVectors weights) {
-        return kept != null && kept.weights == weights.base();
+    private boolean isCached(DeviceVectors weights) {
+        return cached != null && cached.weights == weights.base();
     }
 
     /** Returns the LM head matrix prepared for matmuls. {@code scope} owns it unless it is cached. */
-    private RowBlocks vocabulary(DeviceVectors weights, TensorScope scope) {
-        if (keeps(weights)) {
-            return kept.vocabulary;
+    private RowBlocks lmHead(DeviceVectors weights, TensorScope scope) {
+        if (isCached(weights)) {
+            return cached.vocabulary;
         }
-        Kernel read = library.kernel("head_weights");
-        return new RowBlocks(weights.vocabulary().blocks().stream()
-                .map(block -> scope.own(read.call(narrowing.plain(block, scope), dims)))
+        Kernel prepare = library.kernel("head_weights");
+        return new RowBlocks(weights.lmHead().blocks().stream()
+                .map(block -> scope.own(prepare.call(narrowing.cast(block, scope), dims)))
                 .toList());
     }
 
     /** The gradient buffers of the head's parameters. */
-    private record Sums(RowBlocks vocabulary, DeviceTensor finalGain) {}
+    private record Sums(RowBlocks lmHead, DeviceTensor finalGain) {}
 
     /** Selects the gradient buffers. Frozen parameters get an empty tensor, for which the kernels skip the gradient. */
-    private Sums sums(DeviceVectors all, RowBlocks vocabulary, TensorScope scope) {
+    private Sums sums(DeviceVectors all, RowBlocks lmHead, TensorScope scope) {
         if (!all.isAdapter()) {
-            return new Sums(all.vocabulary(), all.finalGain());
+            return new Sums(all.lmHead(), all.finalGain());
         }
         DeviceTensor frozen = scope.own(memory.zeros(0));
-        return new Sums(new RowBlocks(Collections.nCopies(vocabulary.blocks().size(), frozen)), frozen);
+        return new Sums(new RowBlocks(Collections.nCopies(lmHead.blocks().size(), frozen)), frozen);
     }
 
     /**
@@ -139,7 +139,7 @@ final class Head {
      *
      * @param rowFactor the upstream gradient of the loss sum
      */
-    Result forwardBackward(Pass pass, double rowFactor, DeviceVectors target, boolean adding) {
+    Result forwardBackward(Pass pass, double rowFactor, DeviceVectors target, boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor gain = pass.weights.finalGain();
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
@@ -148,71 +148,71 @@ final class Head {
                     scope.own(library.kernel("head_gradient_rows").call(x));
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
             DeviceTensor factors = scope.own(factors(pass.loss, rowFactor));
-            RowBlocks vocabulary = vocabulary(pass.weights, scope);
-            Sums sums = sums(target, vocabulary, scope);
+            RowBlocks lmHead = lmHead(pass.weights, scope);
+            Sums sums = sums(target, lmHead, scope);
             Kernel chunk = library.kernel("head_chunk");
-            Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), adding);
+            Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate);
             run(chunks, pass.cancellation, rows -> chunk.callWith(
-                            vocabulary.moreWith(sums.vocabulary()),
+                            lmHead.moreWith(sums.lmHead()),
                             x,
-                            vocabulary.first(),
+                            lmHead.first(),
                             pass.targets,
                             gradient,
-                            sums.vocabulary().first(),
+                            sums.lmHead().first(),
                             sum,
                             rows,
                             factors,
                             narrow)
                     .close());
-            DeviceTensor back = library.kernel("head_norm_backward")
-                    .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(adding));
-            return new Result(HostCopy.scalar(library, sum), back);
+            DeviceTensor inputGradient = library.kernel("head_norm_backward")
+                    .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(accumulate));
+            return new Result(HostCopy.scalar(library, sum), inputGradient);
         }
     }
 
     /** As {@link #forwardBackward}, without the work for prompts and padding. The batch has at least one target. */
-    Result forwardBackwardOfLearnt(Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean adding) {
-        MicroBatch row = learntRow(batch);
+    Result forwardBackwardOnTargets(Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean accumulate) {
+        MicroBatch row = targetRow(batch);
         try (TensorScope scope = new TensorScope()) {
-            Taken taken = take(pass, row, scope);
-            Result result = forwardBackward(taken.pass, rowFactor, sums, adding);
-            return new Result(result.lossSum(), putBack(scope.own(result.gradient()), taken, pass));
+            Taken gathered = gather(pass, row, scope);
+            Result result = forwardBackward(gathered.pass, rowFactor, sums, accumulate);
+            return new Result(result.lossSum(), scatter(scope.own(result.gradient()), gathered, pass));
         }
     }
 
-    private static MicroBatch learntRow(MicroBatch batch) {
+    private static MicroBatch targetRow(MicroBatch batch) {
         return LearntTokens.of(batch, IntStream.range(0, batch.positions()).toArray())
                 .row();
     }
 
     /** As {@link #lossSum}, without the work for prompts and padding. The batch has at least one target. */
-    double lossSumOfLearnt(Pass pass, MicroBatch batch) {
+    double lossSumOnTargets(Pass pass, MicroBatch batch) {
         try (TensorScope scope = new TensorScope()) {
-            return lossSum(take(pass, learntRow(batch), scope).pass);
+            return lossSum(gather(pass, targetRow(batch), scope).pass);
         }
     }
 
     /** Like {@link #weighted}, but computes logits only at positions with a target. */
-    Weighed weightedOfLearnt(
+    Weighed weightedOnTargets(
             Pass pass,
-            LearntTokens learnt,
+            LearntTokens targetTokens,
             TokenObjective objective,
             double factor,
             DeviceVectors sums,
-            boolean adding) {
-        MicroBatch row = learnt.row();
+            boolean accumulate) {
+        MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
-            Taken taken = take(pass, row, scope);
-            Weighed result = weighted(taken.pass, row, learnt.onRow(objective), factor, sums, adding);
-            return new Weighed(result.loss(), putBack(scope.own(result.gradient()), taken, pass));
+            Taken gathered = gather(pass, row, scope);
+            Weighed result = weighted(gathered.pass, row, targetTokens.onRow(objective), factor, sums, accumulate);
+            return new Weighed(result.loss(), scatter(scope.own(result.gradient()), gathered, pass));
         }
     }
 
-    /** Like {@link #seen(Pass, MicroBatch, boolean)}, but computes logits only at positions with a target. */
-    TokenObjective.Seen seenOfLearnt(Pass pass, LearntTokens learnt, boolean entropy) {
-        MicroBatch row = learnt.row();
+    /** Like {@link #tokenScores(Pass, MicroBatch, boolean)}, but computes logits only at positions with a target. */
+    TokenObjective.Seen tokenScoresOnTargets(Pass pass, LearntTokens targetTokens, boolean entropy) {
+        MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
-            return learnt.spread(seen(take(pass, row, scope).pass, row, entropy));
+            return targetTokens.scatter(tokenScores(gather(pass, row, scope).pass, row, entropy));
         }
     }
 
@@ -220,15 +220,15 @@ final class Head {
     private record Taken(Pass pass, DeviceTensor index) {}
 
     /** @param row see {@link LearntTokens#row} */
-    private Taken take(Pass pass, MicroBatch row, TensorScope scope) {
+    private Taken gather(Pass pass, MicroBatch row, TensorScope scope) {
         DeviceTensor index = scope.own(library.input(row.ids(), DType.I64, row.length()));
         DeviceTensor h = scope.own(library.kernel("take_rows").call(pass.h, index));
         DeviceTensor targets = scope.own(library.input(row.targets(), DType.I64, 1, row.length()));
         return new Taken(new Pass(pass.weights, h, targets, pass.loss, pass.cancellation), index);
     }
 
-    private DeviceTensor putBack(DeviceTensor gradient, Taken taken, Pass whole) {
-        return library.kernel("take_rows_backward").call(gradient, taken.index, whole.h);
+    private DeviceTensor scatter(DeviceTensor gradient, Taken gathered, Pass fullPass) {
+        return library.kernel("take_rows_backward").call(gradient, gathered.index, fullPass.h);
     }
 
     /**
@@ -242,73 +242,73 @@ final class Head {
             TokenObjective objective,
             double factor,
             DeviceVectors target,
-            boolean adding) {
+            boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor gain = pass.weights.finalGain();
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
             DeviceTensor x = normed.get(0);
-            RowBlocks vocabulary = vocabulary(pass.weights, scope);
-            boolean entropy = objective.wantsEntropy();
-            TokenObjective.Weighed weighed = objective.weigh(seen(pass, batch, x, vocabulary, entropy));
+            RowBlocks lmHead = lmHead(pass.weights, scope);
+            boolean entropy = objective.needsEntropy();
+            TokenObjective.Weighed objectiveResult = objective.evaluate(tokenScores(pass, batch, x, lmHead, entropy));
             DeviceTensor gradient =
                     scope.own(library.kernel("head_gradient_rows").call(x));
             ByteBuffer weights = AlignedBuffers.allocate(DType.F32, 2L * pass.positions());
             for (int i = 0; i < pass.positions(); i++) {
-                weights.putFloat((float) (factor * weighed.tokens()[i]));
-                weights.putFloat((float) (factor * weighed.entropies()[i]));
+                weights.putFloat((float) (factor * objectiveResult.logProbGradients()[i]));
+                weights.putFloat((float) (factor * objectiveResult.entropies()[i]));
             }
-            DeviceTensor given = scope.own(library.input(weights.flip(), DType.F32, pass.positions(), 2));
-            Sums sums = sums(target, vocabulary, scope);
+            DeviceTensor tokenWeights = scope.own(library.input(weights.flip(), DType.F32, pass.positions(), 2));
+            Sums sums = sums(target, lmHead, scope);
             Kernel chunk = library.kernel("head_weighted");
             run(
-                    new Chunks(pass.positions(), pass.loss.ignoreIndex(), adding, entropy),
+                    new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate, entropy),
                     pass.cancellation,
                     rows -> chunk.callWith(
-                                    vocabulary.moreWith(sums.vocabulary()),
+                                    lmHead.moreWith(sums.lmHead()),
                                     x,
-                                    vocabulary.first(),
+                                    lmHead.first(),
                                     pass.targets,
-                                    given,
+                                    tokenWeights,
                                     gradient,
-                                    sums.vocabulary().first(),
+                                    sums.lmHead().first(),
                                     rows,
                                     narrow)
                             .close());
-            DeviceTensor back = library.kernel("head_norm_backward")
-                    .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(adding));
-            return new Weighed(weighed, back);
+            DeviceTensor inputGradient = library.kernel("head_norm_backward")
+                    .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(accumulate));
+            return new Weighed(objectiveResult, inputGradient);
         }
     }
 
     /** Computes the targets' log-probabilities, and optionally the entropies, and copies them to the host. */
-    TokenObjective.Seen seen(Pass pass, MicroBatch batch, boolean entropy) {
+    TokenObjective.Seen tokenScores(Pass pass, MicroBatch batch, boolean entropy) {
         try (TensorScope scope = new TensorScope()) {
-            return seen(pass, batch, normed(pass.h, pass.weights, scope), vocabulary(pass.weights, scope), entropy);
+            return tokenScores(pass, batch, normed(pass.h, pass.weights, scope), lmHead(pass.weights, scope), entropy);
         }
     }
 
-    private TokenObjective.Seen seen(
-            Pass pass, MicroBatch batch, DeviceTensor x, RowBlocks vocabulary, boolean entropy) {
+    private TokenObjective.Seen tokenScores(
+            Pass pass, MicroBatch batch, DeviceTensor x, RowBlocks lmHead, boolean entropy) {
         int positions = pass.positions();
-        float[] both;
-        try (DeviceTensor seen = memory.zeros(positions, 2)) {
+        float[] interleaved;
+        try (DeviceTensor tokenScores = memory.zeros(positions, 2)) {
             Kernel chunk = library.kernel("head_seen");
             run(
                     new Chunks(positions, pass.loss.ignoreIndex(), true, entropy),
                     pass.cancellation,
-                    rows -> chunk.callWith(vocabulary.more(), x, vocabulary.first(), pass.targets, seen, rows, narrow)
+                    rows -> chunk.callWith(lmHead.more(), x, lmHead.first(), pass.targets, tokenScores, rows, narrow)
                             .close());
-            both = HostCopy.floats(library, seen);
+            interleaved = HostCopy.floats(library, tokenScores);
         }
-        boolean[] learnt = new boolean[positions];
+        boolean[] lossMask = new boolean[positions];
         float[] logProbs = new float[positions];
         float[] entropies = new float[positions];
         for (int i = 0; i < positions; i++) {
-            learnt[i] = batch.target(i) != pass.loss.ignoreIndex();
-            logProbs[i] = both[2 * i];
-            entropies[i] = both[2 * i + 1];
+            lossMask[i] = batch.target(i) != pass.loss.ignoreIndex();
+            logProbs[i] = interleaved[2 * i];
+            entropies[i] = interleaved[2 * i + 1];
         }
-        return new TokenObjective.Seen(batch.batch(), batch.length(), learnt, logProbs, entropies);
+        return new TokenObjective.Seen(batch.batch(), batch.length(), lossMask, logProbs, entropies);
     }
 
     /** Loss sum over the targets without gradients. */
@@ -317,10 +317,10 @@ final class Head {
             DeviceTensor x = normed(pass.h, pass.weights, scope);
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
             DeviceTensor factors = scope.own(factors(pass.loss, 1));
-            RowBlocks vocabulary = vocabulary(pass.weights, scope);
+            RowBlocks lmHead = lmHead(pass.weights, scope);
             Kernel chunk = library.kernel("head_loss");
             run(new Chunks(pass.positions(), pass.loss.ignoreIndex(), true), pass.cancellation, rows -> chunk.callWith(
-                            vocabulary.more(), x, vocabulary.first(), pass.targets, sum, rows, factors, narrow)
+                            lmHead.more(), x, lmHead.first(), pass.targets, sum, rows, factors, narrow)
                     .close());
             return HostCopy.scalar(library, sum);
         }
@@ -330,10 +330,10 @@ final class Head {
     void logits(DeviceVectors weights, DeviceTensor h, DeviceTensor logits, Cancellation cancellation) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor x = normed(h, weights, scope);
-            RowBlocks vocabulary = vocabulary(weights, scope);
+            RowBlocks lmHead = lmHead(weights, scope);
             Kernel chunk = library.kernel("head_logits");
             run(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunk.callWith(
-                            vocabulary.more(), x, vocabulary.first(), logits, rows, narrow)
+                            lmHead.more(), x, lmHead.first(), logits, rows, narrow)
                     .close());
         }
     }
@@ -347,10 +347,10 @@ final class Head {
             Cancellation cancellation) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor x = normed(h, weights, scope);
-            RowBlocks vocabulary = vocabulary(weights, scope);
+            RowBlocks lmHead = lmHead(weights, scope);
             Kernel chunk = library.kernel("head_log_probs");
             run(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunk.callWith(
-                            vocabulary.more(), x, vocabulary.first(), targets, logProbs, rows, narrow)
+                            lmHead.more(), x, lmHead.first(), targets, logProbs, rows, narrow)
                     .close());
         }
     }
@@ -358,20 +358,20 @@ final class Head {
     /** Returns the result of {@link SteelDecoder#alternatives}, flattened in row-major order. */
     float[] alternatives(DeviceVectors weights, DeviceTensor before, DeviceTensor h, DeviceTensor targets, int count) {
         try (TensorScope scope = new TensorScope()) {
-            RowBlocks vocabulary = vocabulary(weights, scope);
-            DeviceTensor most = scope.own(memory.integers(count));
-            DeviceTensor found = scope.own(library.kernel("head_alternatives")
+            RowBlocks lmHead = lmHead(weights, scope);
+            DeviceTensor topK = scope.own(memory.integers(count));
+            DeviceTensor result = scope.own(library.kernel("head_alternatives")
                     .callWith(
-                            vocabulary.more(),
+                            lmHead.more(),
                             before,
                             h,
                             weights.finalGain(),
-                            vocabulary.first(),
+                            lmHead.first(),
                             targets,
-                            most,
+                            topK,
                             narrow,
                             eps));
-            return HostCopy.floats(library, found);
+            return HostCopy.floats(library, result);
         }
     }
 
@@ -384,11 +384,11 @@ final class Head {
     }
 
     /**
-     * The parameters of a chunked loop. The first chunk overwrites the LM head's gradient unless {@code adding} is set.
+     * The parameters of a chunked loop. The first chunk overwrites the LM head's gradient unless {@code accumulate} is set.
      */
-    private record Chunks(int positions, int ignored, boolean adding, boolean entropy) {
-        Chunks(int positions, int ignored, boolean adding) {
-            this(positions, ignored, adding, false);
+    private record Chunks(int positions, int ignoreIndex, boolean accumulate, boolean entropy) {
+        Chunks(int positions, int ignoreIndex, boolean accumulate) {
+            this(positions, ignoreIndex, accumulate, false);
         }
     }
 
@@ -396,8 +396,8 @@ final class Head {
         for (int first = 0; first < chunks.positions; first += chunkRows) {
             cancellation.check("row " + first + " of the head");
             int end = Math.min(chunks.positions, first + chunkRows);
-            int mode = chunks.adding || first > 0 ? 1 : 0;
-            try (DeviceTensor rows = memory.integers(first, end, chunks.ignored, mode, chunks.entropy ? 1 : 0)) {
+            int mode = chunks.accumulate || first > 0 ? 1 : 0;
+            try (DeviceTensor rows = memory.integers(first, end, chunks.ignoreIndex, mode, chunks.entropy ? 1 : 0)) {
                 body.accept(rows);
             }
         }

@@ -43,14 +43,14 @@ final class KvPool implements KvStore {
 
     @Override
     public KvCache open(int capacity) {
-        if (gap(capacity).isEmpty()) {
+        if (findGap(capacity).isEmpty()) {
             long needed = (long) compact() + capacity;
             if (needed > size) {
                 grow(needed + plan.sparePositions(needed));
             }
         }
         KvCache cache = new KvCache(this, capacity);
-        starts.put(cache, gap(capacity).orElseThrow());
+        starts.put(cache, findGap(capacity).orElseThrow());
         return cache;
     }
 
@@ -74,7 +74,7 @@ final class KvPool implements KvStore {
     }
 
     /** Returns the start of the first free range with at least the given length. */
-    private OptionalInt gap(int positions) {
+    private OptionalInt findGap(int positions) {
         int free = 0;
         for (KvCache cache : inOrder()) {
             if (starts.get(cache) - free >= positions) {
@@ -118,21 +118,21 @@ final class KvPool implements KvStore {
 
     /** Grows the pool. If memory runs out, the pool keeps its size and its caches. */
     private void grow(long positions) {
-        int larger = Math.toIntExact(positions);
+        int newSize = Math.toIntExact(positions);
         int grown = 0;
         try {
             for (; grown < plan.model().layers(); grown++) {
                 if (size == 0) {
-                    layers.add(allocate(larger));
+                    layers.add(allocate(newSize));
                 } else {
-                    resize(grown, larger);
+                    resize(grown, newSize);
                 }
             }
         } catch (RuntimeException e) {
             undoGrowth(grown, e);
             throw e;
         }
-        size = larger;
+        size = newSize;
     }
 
     private void undoGrowth(int grown, RuntimeException cause) {
@@ -162,15 +162,15 @@ final class KvPool implements KvStore {
 
     private DeviceTensor allocate(int positions) {
         try (DeviceTensor shape = library.memory().integers(positions, 2L * attention.kvHeads(), attention.headSize());
-                DeviceTensor like = library.memory().unset(0)) {
+                DeviceTensor like = library.memory().empty(0)) {
             return library.kernel("pool_layer").call(shape, like);
         }
     }
 
     /** @param ranges for each copy its start in the target, its start in the source, and its length */
     private void copyRanges(DeviceTensor target, DeviceTensor source, long... ranges) {
-        try (DeviceTensor given = library.memory().integers(ranges)) {
-            library.kernel("pool_copy").run(target, source, given);
+        try (DeviceTensor rangeTensor = library.memory().integers(ranges)) {
+            library.kernel("pool_copy").run(target, source, rangeTensor);
         }
     }
 

@@ -11,20 +11,20 @@ interface Layer {
         DeviceTensor out();
 
         /** Stores the layer's flat gradients and gives the gradient of its input, which the caller owns. */
-        DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean adding);
+        DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean accumulate);
 
         @Override
         void close();
     }
 
     /** Runs the forward pass without saving activations. The caller owns the output. */
-    DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places places);
+    DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places positions);
 
     /**
      * Runs the forward pass and saves its activations. The caller owns the trace, which takes ownership of
      * {@code input}.
      */
-    Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places places);
+    Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places positions);
 
     /**
      * Runs the forward pass on new positions and appends their keys and values to the caches.
@@ -35,7 +35,7 @@ interface Layer {
             DeviceVectors weights,
             int section,
             DeviceTensor input,
-            DecoderLayer.Places places,
+            DecoderLayer.Places positions,
             List<DeviceTensor> caches,
             DeviceTensor pasts);
 }

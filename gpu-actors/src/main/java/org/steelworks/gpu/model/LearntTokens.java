@@ -9,62 +9,62 @@ import org.steelworks.gpu.objective.TokenObjective;
  * at their original positions. Pure.
  *
  * @param rows the micro-batch
- * @param computed the index of each token in the last layer's output
+ * @param outputIndices the index of each token in the last layer's output
  * @param origins the index of each token in the micro-batch
  */
-record LearntTokens(MicroBatch rows, int[] computed, int[] origins) {
+record LearntTokens(MicroBatch rows, int[] outputIndices, int[] origins) {
 
-    /** @param all for each token that the layers compute, its index in the micro-batch */
-    static LearntTokens of(MicroBatch rows, int[] all) {
-        int[] computed = IntStream.range(0, all.length)
-                .filter(i -> rows.target(all[i]) != MicroBatch.NOT_LEARNT)
+    /** @param batchIndices for each token that the layers compute, its index in the micro-batch */
+    static LearntTokens of(MicroBatch rows, int[] batchIndices) {
+        int[] outputIndices = IntStream.range(0, batchIndices.length)
+                .filter(i -> rows.target(batchIndices[i]) != MicroBatch.IGNORE_INDEX)
                 .toArray();
         return new LearntTokens(
-                rows, computed, Arrays.stream(computed).map(i -> all[i]).toArray());
+                rows, outputIndices, Arrays.stream(outputIndices).map(i -> batchIndices[i]).toArray());
     }
 
-    /** Returns the gathered row with its targets. Its ids field holds the indices {@link #computed}. */
+    /** Returns the gathered row with its targets. Its ids field holds the indices {@link #outputIndices}. */
     MicroBatch row() {
         return MicroBatch.of(
-                Arrays.stream(computed).asLongStream().toArray(),
+                Arrays.stream(outputIndices).asLongStream().toArray(),
                 Arrays.stream(origins).mapToLong(rows::target).toArray(),
                 1);
     }
 
     /** Scatters the row's values back to their positions in the micro-batch. */
-    TokenObjective.Seen spread(TokenObjective.Seen row) {
-        boolean[] learnt = new boolean[rows.positions()];
-        float[] logProbs = new float[learnt.length];
-        float[] entropies = new float[learnt.length];
+    TokenObjective.Seen scatter(TokenObjective.Seen row) {
+        boolean[] lossMask = new boolean[rows.positions()];
+        float[] logProbs = new float[lossMask.length];
+        float[] entropies = new float[lossMask.length];
         for (int i = 0; i < origins.length; i++) {
-            learnt[origins[i]] = true;
+            lossMask[origins[i]] = true;
             logProbs[origins[i]] = row.logProbs()[i];
             entropies[origins[i]] = row.entropies()[i];
         }
-        return new TokenObjective.Seen(rows.batch(), rows.length(), learnt, logProbs, entropies);
+        return new TokenObjective.Seen(rows.batch(), rows.length(), lossMask, logProbs, entropies);
     }
 
     /** Adapts an objective on the micro-batch to the gathered row. */
     TokenObjective onRow(TokenObjective objective) {
         return new TokenObjective() {
             @Override
-            public Weighed weigh(Seen row) {
-                Weighed all = objective.weigh(spread(row));
+            public Weighed evaluate(Seen row) {
+                Weighed result = objective.evaluate(scatter(row));
                 return new Weighed(
-                        all.loss(), all.counted(), gather(all.tokens()), gather(all.entropies()), all.figures());
+                        result.loss(), result.count(), gather(result.logProbGradients()), gather(result.entropies()), result.metrics());
             }
 
             @Override
-            public boolean wantsEntropy() {
-                return objective.wantsEntropy();
+            public boolean needsEntropy() {
+                return objective.needsEntropy();
             }
         };
     }
 
-    private float[] gather(float[] all) {
+    private float[] gather(float[] values) {
         float[] row = new float[origins.length];
         for (int i = 0; i < row.length; i++) {
-            row[i] = all[origins[i]];
+            row[i] = values[origins[i]];
         }
         return row;
     }

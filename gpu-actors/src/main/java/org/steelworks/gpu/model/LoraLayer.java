@@ -41,11 +41,11 @@ final class LoraLayer implements Layer {
     }
 
     @Override
-    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places places) {
+    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places positions) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor matmul = narrowing.plain(weights.matmul(section), scope);
+            DeviceTensor matmul = narrowing.cast(weights.matmul(section), scope);
             return scope.release(
-                    forward(scope, weights, section, matmul, input, places).get(0));
+                    forward(scope, weights, section, matmul, input, positions).get(0));
         }
     }
 
@@ -55,7 +55,7 @@ final class LoraLayer implements Layer {
             int section,
             DeviceTensor matmul,
             DeviceTensor input,
-            DecoderLayer.Places places) {
+            DecoderLayer.Places positions) {
         List<DeviceTensor> arguments = new ArrayList<>(List.of(
                 input,
                 matmul,
@@ -63,12 +63,12 @@ final class LoraLayer implements Layer {
                 adapter(weights, section),
                 sizes.get(section - 1),
                 scale,
-                places.cos(),
-                places.sin(),
+                positions.cos(),
+                positions.sin(),
                 dims,
                 eps));
-        if (places.parts() != null) {
-            arguments.add(places.parts());
+        if (positions.segments() != null) {
+            arguments.add(positions.segments());
         }
         return library.kernel("lora_forward").callAll(scope, arguments.toArray(DeviceTensor[]::new));
     }
@@ -78,16 +78,16 @@ final class LoraLayer implements Layer {
     }
 
     @Override
-    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places places) {
+    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places positions) {
         TensorScope scope = new TensorScope();
         try {
             scope.own(input);
-            DeviceTensor matmul = narrowing.plain(weights.matmul(section), scope);
-            List<DeviceTensor> results = forward(scope, weights, section, matmul, input, places);
+            DeviceTensor matmul = narrowing.cast(weights.matmul(section), scope);
+            List<DeviceTensor> results = forward(scope, weights, section, matmul, input, positions);
             DeviceTensor out = scope.release(results.get(0));
-            List<DeviceTensor> kept = new ArrayList<>(results.subList(1, results.size()));
-            if (places.parts() != null) {
-                kept.add(places.parts());
+            List<DeviceTensor> saved = new ArrayList<>(results.subList(1, results.size()));
+            if (positions.segments() != null) {
+                saved.add(positions.segments());
             }
             return new Trace() {
                 @Override
@@ -96,10 +96,10 @@ final class LoraLayer implements Layer {
                 }
 
                 @Override
-                public DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean adding) {
+                public DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean accumulate) {
                     return library.kernel("lora_backward")
                             .callWith(
-                                    kept,
+                                    saved,
                                     gradient,
                                     input,
                                     matmul,
@@ -107,10 +107,10 @@ final class LoraLayer implements Layer {
                                     adapter(weights, section),
                                     sizes.get(section - 1),
                                     scale,
-                                    places.cos(),
-                                    places.sin(),
+                                    positions.cos(),
+                                    positions.sin(),
                                     adapter(sums, section),
-                                    library.mode(adding),
+                                    library.mode(accumulate),
                                     dims);
                 }
 
@@ -130,7 +130,7 @@ final class LoraLayer implements Layer {
             DeviceVectors weights,
             int section,
             DeviceTensor input,
-            DecoderLayer.Places places,
+            DecoderLayer.Places positions,
             List<DeviceTensor> caches,
             DeviceTensor pasts) {
         try (TensorScope scope = new TensorScope()) {
@@ -138,13 +138,13 @@ final class LoraLayer implements Layer {
                     .callWith(
                             caches,
                             input,
-                            narrowing.plain(weights.matmul(section), scope),
+                            narrowing.cast(weights.matmul(section), scope),
                             weights.fp32(section),
                             adapter(weights, section),
                             sizes.get(section - 1),
                             scale,
-                            places.cos(),
-                            places.sin(),
+                            positions.cos(),
+                            positions.sin(),
                             pasts,
                             dims,
                             eps);

@@ -21,12 +21,12 @@ import org.steelworks.core.tensor.DType;
  */
 public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length, RowLayout layout, int group) {
     /** The target of a position that is masked out of the loss. */
-    public static final int NOT_LEARNT = -100;
+    public static final int IGNORE_INDEX = -100;
 
     /** An ignore index that matches no target. */
     public static final int NONE = -1;
 
-    private static final int STRIDE = 8;
+    private static final int LENGTH_MULTIPLE = 8;
 
     public MicroBatch {
         long bytes = (long) batch * length * Long.BYTES;
@@ -63,34 +63,34 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
 
     /**
      * Builds a batch from consecutive rows of marked tokens. Padding common to all rows is trimmed, and the length is
-     * rounded up to a multiple of 8 within the row width. Masked positions get the target {@link #NOT_LEARNT}.
+     * rounded up to a multiple of 8 within the row width. Masked positions get the target {@link #IGNORE_INDEX}.
      */
     public static MicroBatch ofRows(int[] tokens, int batch) {
         int width = tokens.length / batch;
-        int longest = 1;
+        int maxLength = 1;
         for (int i = 0; i < tokens.length; i++) {
-            longest = MarkedToken.isPadding(tokens[i]) ? longest : Math.max(longest, i % width + 1);
+            maxLength = MarkedToken.isPadding(tokens[i]) ? maxLength : Math.max(maxLength, i % width + 1);
         }
-        int length = Math.min(width, (longest + STRIDE - 1) / STRIDE * STRIDE);
+        int length = Math.min(width, (maxLength + LENGTH_MULTIPLE - 1) / LENGTH_MULTIPLE * LENGTH_MULTIPLE);
         ByteBuffer ids = AlignedBuffers.allocate(DType.I64, (long) batch * length);
         ByteBuffer targets = AlignedBuffers.allocate(DType.I64, (long) batch * length);
         List<RowLayout.Row> rows = new ArrayList<>();
         for (int row = 0; row < batch; row++) {
             int end = 0;
-            IntStream.Builder firsts = IntStream.builder().add(0);
+            IntStream.Builder starts = IntStream.builder().add(0);
             for (int i = 0; i < length; i++) {
                 int token = tokens[row * width + i];
                 int next = i + 1 < width ? tokens[row * width + i + 1] : 0;
                 // the first token of an example is never a target
-                boolean learnt = MarkedToken.isLearnt(next) && !MarkedToken.isBeginning(next);
+                boolean isTarget = MarkedToken.isTarget(next) && !MarkedToken.isExampleStart(next);
                 ids.putLong(MarkedToken.id(token));
-                targets.putLong(learnt ? MarkedToken.id(next) : NOT_LEARNT);
+                targets.putLong(isTarget ? MarkedToken.id(next) : IGNORE_INDEX);
                 end = MarkedToken.isPadding(token) ? end : i + 1;
-                if (i > 0 && MarkedToken.isBeginning(token)) {
-                    firsts.add(i);
+                if (i > 0 && MarkedToken.isExampleStart(token)) {
+                    starts.add(i);
                 }
             }
-            rows.add(new RowLayout.Row(firsts.build().toArray(), end));
+            rows.add(new RowLayout.Row(starts.build().toArray(), end));
         }
         return new MicroBatch(ids.flip(), targets.flip(), batch, length, new RowLayout(length, rows), 0);
     }
@@ -115,29 +115,29 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
 
     /** Packs the examples into one row without padding. Each example still attends only to itself. */
     public MicroBatch joined() {
-        int[] kept = IntStream.range(0, positions())
-                .filter(at -> at % length < layout.rows().get(at / length).end())
+        int[] unpadded = IntStream.range(0, positions())
+                .filter(index -> index % length < layout.rows().get(index / length).end())
                 .toArray();
-        if (kept.length == 0 || kept.length == positions()) {
+        if (unpadded.length == 0 || unpadded.length == positions()) {
             return this;
         }
-        IntStream.Builder firsts = IntStream.builder();
+        IntStream.Builder starts = IntStream.builder();
         int start = 0;
         for (RowLayout.Row row : layout.rows()) {
-            for (int first : row.firsts()) {
+            for (int first : row.starts()) {
                 if (first < row.end()) {
-                    firsts.add(start + first);
+                    starts.add(start + first);
                 }
             }
             start += row.end();
         }
         MicroBatch row = of(
-                Arrays.stream(kept).mapToLong(this::id).toArray(),
-                Arrays.stream(kept).mapToLong(this::target).toArray(),
+                Arrays.stream(unpadded).mapToLong(this::id).toArray(),
+                Arrays.stream(unpadded).mapToLong(this::target).toArray(),
                 1);
-        RowLayout one = new RowLayout(
-                kept.length, List.of(new RowLayout.Row(firsts.build().toArray(), kept.length)));
-        return new MicroBatch(row.ids, row.targets, 1, kept.length, one, 0);
+        RowLayout packedLayout = new RowLayout(
+                unpadded.length, List.of(new RowLayout.Row(starts.build().toArray(), unpadded.length)));
+        return new MicroBatch(row.ids, row.targets, 1, unpadded.length, packedLayout, 0);
     }
 
     /** The same rows as groups of answers to one prompt each. Passes with a {@code TokenObjective} compute that prompt once. */
@@ -163,24 +163,24 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
         return batch * length;
     }
 
-    /** Counts the targets other than {@code ignored}. Throws if an id or target is outside the vocabulary. */
-    long checkedTargets(int vocabulary, int ignored) {
-        long counted = 0;
+    /** Counts the targets other than {@code ignoreIndex}. Throws if an id or target is outside the vocabulary. */
+    long checkedTargets(int vocabSize, int ignoreIndex) {
+        long count = 0;
         for (int i = 0; i < positions(); i++) {
             long target = target(i);
-            check("token id", id(i), i, vocabulary);
-            if (target != ignored) {
-                check("target", target, i, vocabulary);
-                counted++;
+            check("token id", id(i), i, vocabSize);
+            if (target != ignoreIndex) {
+                check("target", target, i, vocabSize);
+                count++;
             }
         }
-        return counted;
+        return count;
     }
 
-    private void check(String what, long id, int position, int vocabulary) {
-        if (id < 0 || id >= vocabulary) {
-            throw new IllegalArgumentException(what + " " + id + " of sequence " + position / length + ", position "
-                    + position % length + " is outside the vocabulary of " + vocabulary);
+    private void check(String label, long id, int position, int vocabSize) {
+        if (id < 0 || id >= vocabSize) {
+            throw new IllegalArgumentException(label + " " + id + " of sequence " + position / length + ", position "
+                    + position % length + " is outside the vocabulary of " + vocabSize);
         }
     }
 }

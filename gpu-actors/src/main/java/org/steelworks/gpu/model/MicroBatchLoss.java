@@ -11,16 +11,16 @@ package org.steelworks.gpu.model;
 public record MicroBatchLoss(double value, double sum, long targets, double[] figures) {
     /** Adds two losses. Both must be sums, not means. */
     public MicroBatchLoss plus(MicroBatchLoss other) {
-        double[] both = figures.clone();
-        for (int i = 0; i < both.length; i++) {
-            both[i] += other.figures[i];
+        double[] sums = figures.clone();
+        for (int i = 0; i < sums.length; i++) {
+            sums[i] += other.figures[i];
         }
-        return new MicroBatchLoss(value + other.value, sum + other.sum, targets + other.targets, both);
+        return new MicroBatchLoss(value + other.value, sum + other.sum, targets + other.targets, sums);
     }
 
     /** Returns a copy with different metric sums. */
-    public MicroBatchLoss with(double[] others) {
-        return new MicroBatchLoss(value, sum, targets, others);
+    public MicroBatchLoss with(double[] newMetrics) {
+        return new MicroBatchLoss(value, sum, targets, newMetrics);
     }
 
     /** Creates a loss without metric sums. */

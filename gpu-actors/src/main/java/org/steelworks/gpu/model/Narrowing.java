@@ -27,7 +27,7 @@ final class Narrowing {
      * Returns the weights in the matmul dtype. {@code scope} owns any copy. Weights that are already bf16 are not
      * copied.
      */
-    DeviceTensor plain(DeviceTensor weights, TensorScope scope) {
+    DeviceTensor cast(DeviceTensor weights, TensorScope scope) {
         return mixed ? scope.own(copy.call(weights)) : weights;
     }
 }

@@ -40,7 +40,7 @@ final class Network implements AutoCloseable {
         this.library = library;
         this.memory = library.memory();
         this.dims = constants.own(memory.integers(
-                KernelLayout.dims(table.base(), !DeviceFacts.multipliesBfloat16(memory.placement()), arithmetic)));
+                KernelLayout.dims(table.base(), !DeviceFacts.hasNativeBf16(memory.placement()), arithmetic)));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
         Narrowing narrowing = new Narrowing(library, precision);
         this.rotary = new RotaryTable(library, spec);
@@ -79,59 +79,59 @@ final class Network implements AutoCloseable {
     }
 
     /** Builds the positional inputs for a contiguous range of positions. */
-    DecoderLayer.Places places(int from, int to, TensorScope scope) {
+    DecoderLayer.Places positionInfo(int from, int to, TensorScope scope) {
         return new DecoderLayer.Places(scope.own(rotary.cos(from, to)), scope.own(rotary.sin(from, to)), null);
     }
 
     /** Builds the positional inputs for one position per sequence. */
-    DecoderLayer.Places placesAt(int[] positions, TensorScope scope) {
-        return placesAt(positions.length, positions, null, scope);
+    DecoderLayer.Places positionInfoAt(int[] positions, TensorScope scope) {
+        return positionInfoAt(positions.length, positions, null, scope);
     }
 
-    private DecoderLayer.Places placesAt(int rows, int[] positions, DeviceTensor parts, TensorScope scope) {
+    private DecoderLayer.Places positionInfoAt(int rows, int[] positions, DeviceTensor segments, TensorScope scope) {
         return new DecoderLayer.Places(
-                scope.own(rotary.cosAt(rows, positions)), scope.own(rotary.sinAt(rows, positions)), parts);
+                scope.own(rotary.cosAt(rows, positions)), scope.own(rotary.sinAt(rows, positions)), segments);
     }
 
     /**
      * Builds a batch's positional inputs. Attention is segmented only if needed, since right padding does not affect a
      * causal model.
      */
-    DecoderLayer.Places places(MicroBatch batch, TensorScope scope) {
+    DecoderLayer.Places positionInfo(MicroBatch batch, TensorScope scope) {
         RowLayout layout = batch.layout();
         boolean mixes = mixesPositions();
-        DecoderLayer.Places plain = places(0, batch.length(), scope);
+        DecoderLayer.Places plain = positionInfo(0, batch.length(), scope);
         if (!layout.packed() && !(mixes && layout.padded())) {
             return plain;
         }
-        DeviceTensor parts = scope.own(memory.integers(layout.parts(mixes)));
+        DeviceTensor segments = scope.own(memory.integers(layout.segments(mixes)));
         return layout.packed()
-                ? placesAt(batch.batch(), layout.positions(), parts, scope)
-                : new DecoderLayer.Places(plain.cos(), plain.sin(), parts);
+                ? positionInfoAt(batch.batch(), layout.positions(), segments, scope)
+                : new DecoderLayer.Places(plain.cos(), plain.sin(), segments);
     }
 
     /**
      * A batch arranged for a pass with a {@code TokenObjective}.
      *
      * @param batch the input of the layers
-     * @param learnt the positions that the head computes, or null for all
+     * @param targetTokens the positions that the head computes, or null for all
      */
-    record Arranged(MicroBatch batch, DecoderLayer.Places places, LearntTokens learnt) {}
+    record Arranged(MicroBatch batch, DecoderLayer.Places positionInfo, LearntTokens targetTokens) {}
 
     /** Groups share their prompt, unless the model lets a prompt's positions see the answer. */
     Arranged arrange(MicroBatch batch, TensorScope scope) {
-        long targets = batch.checkedTargets(spec.vocabSize(), MicroBatch.NOT_LEARNT);
+        long targets = batch.checkedTargets(spec.vocabSize(), MicroBatch.IGNORE_INDEX);
         if (!arithmetic.sharesPrompts() || batch.group() == 0 || targets == 0) {
-            return new Arranged(batch, places(batch, scope), null);
+            return new Arranged(batch, positionInfo(batch, scope), null);
         }
         if (mixesPositions() || batch.layout().packed()) {
             int[] all = IntStream.range(0, batch.positions()).toArray();
-            return new Arranged(batch, places(batch, scope), LearntTokens.of(batch, all));
+            return new Arranged(batch, positionInfo(batch, scope), LearntTokens.of(batch, all));
         }
         SharedPrompts shared = SharedPrompts.of(batch);
         return new Arranged(
                 shared.row(batch),
-                placesAt(1, shared.positions(batch), scope.own(memory.integers(shared.parts())), scope),
+                positionInfoAt(1, shared.positions(batch), scope.own(memory.integers(shared.segments())), scope),
                 LearntTokens.of(batch, shared.origins()));
     }
 
@@ -149,28 +149,28 @@ final class Network implements AutoCloseable {
         return scope.own(embeddingForward.callWith(rows.more(), ids, rows.first(), dims));
     }
 
-    void embedBackward(DeviceTensor ids, DeviceTensor gradient, DeviceVectors sums, boolean adding) {
+    void embedBackward(DeviceTensor ids, DeviceTensor gradient, DeviceVectors sums, boolean accumulate) {
         RowBlocks rows = sums.embedding();
         embeddingBackward
-                .callWith(rows.more(), ids, gradient, rows.first(), dims, library.mode(adding))
+                .callWith(rows.more(), ids, gradient, rows.first(), dims, library.mode(accumulate))
                 .close();
     }
 
     /** Output of the last layer, without a graph. */
     DeviceTensor hidden(MicroBatch batch, DeviceVectors weights, TensorScope scope, Cancellation cancellation) {
-        return hidden(batch, places(batch, scope), weights, scope, cancellation);
+        return hidden(batch, positionInfo(batch, scope), weights, scope, cancellation);
     }
 
     DeviceTensor hidden(
             MicroBatch batch,
-            DecoderLayer.Places places,
+            DecoderLayer.Places positionInfo,
             DeviceVectors weights,
             TensorScope scope,
             Cancellation cancellation) {
         DeviceTensor h = embed(ids(batch, scope), weights, scope);
         for (int section = 1; section <= spec.layers(); section++) {
             cancellation.check("layer " + (section - 1));
-            DeviceTensor next = scope.own(layer(weights).infer(weights, section, h, places));
+            DeviceTensor next = scope.own(layer(weights).infer(weights, section, h, positionInfo));
             h.close();
             h = next;
         }

@@ -16,17 +16,17 @@ public final class RotaryFrequencies {
         for (int pair = 0; pair < frequencies.length; pair++) {
             float exponent = (float) (2 * pair) / headSize;
             float period = (float) StrictMath.pow(rope.theta(), exponent);
-            float plain = 1.0f / period;
+            float unscaled = 1.0f / period;
             frequencies[pair] = switch (rope.scaling()) {
-                case NONE -> plain;
-                case LINEAR -> plain / factor;
+                case NONE -> unscaled;
+                case LINEAR -> unscaled / factor;
                 case LLAMA3 -> {
-                    float kept = keptByLlama3(rope, plain);
-                    yield (1 - kept) * plain / factor + kept * plain;
+                    float unscaledWeight = llama3Weight(rope, unscaled);
+                    yield (1 - unscaledWeight) * unscaled / factor + unscaledWeight * unscaled;
                 }
                 case YARN -> {
-                    float kept = keptByYarn(rope, headSize, pair);
-                    yield 1.0f / (factor * period) * (1 - kept) + plain * kept;
+                    float unscaledWeight = yarnWeight(rope, headSize, pair);
+                    yield 1.0f / (factor * period) * (1 - unscaledWeight) + unscaled * unscaledWeight;
                 }
             };
         }
@@ -34,7 +34,7 @@ public final class RotaryFrequencies {
     }
 
     /** The weight of the unscaled frequency: a ramp over the number of rotations within the original context length. */
-    private static float keptByLlama3(RopeSpec rope, float frequency) {
+    private static float llama3Weight(RopeSpec rope, float frequency) {
         float wavelength = (float) (2 * Math.PI) / frequency;
         float turns = rope.originalPositions() / wavelength;
         return turns <= rope.slowTurns()
@@ -43,9 +43,9 @@ public final class RotaryFrequencies {
     }
 
     /** The weight of the unscaled frequency: a ramp over the pair index. */
-    private static float keptByYarn(RopeSpec rope, int headSize, int pair) {
-        double fast = pairWith(rope.fastTurns(), rope, headSize);
-        double slow = pairWith(rope.slowTurns(), rope, headSize);
+    private static float yarnWeight(RopeSpec rope, int headSize, int pair) {
+        double fast = pairIndex(rope.fastTurns(), rope, headSize);
+        double slow = pairIndex(rope.slowTurns(), rope, headSize);
         double low = Math.max(0, rope.truncate() ? Math.floor(fast) : fast);
         double high = Math.min(headSize - 1, rope.truncate() ? Math.ceil(slow) : slow);
         float ramp = (pair - (float) low) / (float) (high == low ? 0.001 : high - low);
@@ -53,7 +53,7 @@ public final class RotaryFrequencies {
     }
 
     /** The fractional index of the pair that makes this many rotations within the original context length. */
-    private static double pairWith(double turns, RopeSpec rope, int headSize) {
+    private static double pairIndex(double turns, RopeSpec rope, int headSize) {
         return headSize
                 * StrictMath.log(rope.originalPositions() / (turns * 2 * Math.PI))
                 / (2 * StrictMath.log(rope.theta()));

@@ -50,29 +50,29 @@ final class RotaryTable {
     }
 
     /** Cosines of the positions of several rows, [rows, positions of a row, head size]; the caller owns the tensor. */
-    DeviceTensor cosAt(int rows, int... at) {
-        return rowsOf(true, rows, at);
+    DeviceTensor cosAt(int rows, int... positionIds) {
+        return rowsOf(true, rows, positionIds);
     }
 
     /** Sines of the positions of several rows, [rows, positions of a row, head size]; the caller owns the tensor. */
-    DeviceTensor sinAt(int rows, int... at) {
-        return rowsOf(false, rows, at);
+    DeviceTensor sinAt(int rows, int... positionIds) {
+        return rowsOf(false, rows, positionIds);
     }
 
-    private DeviceTensor rowsOf(boolean cosines, int count, int... at) {
-        ensure(Arrays.stream(at).max().orElse(0) + 1);
+    private DeviceTensor rowsOf(boolean cosines, int count, int... positionIds) {
+        ensure(Arrays.stream(positionIds).max().orElse(0) + 1);
         ByteBuffer table = cosines ? cos : sin;
-        int row = headSize * Float.BYTES;
-        ByteBuffer rows = AlignedBuffers.allocate(DType.F32, (long) at.length * headSize);
-        for (int i = 0; i < at.length; i++) {
-            rows.put(i * row, table, at[i] * row, row);
+        int rowBytes = headSize * Float.BYTES;
+        ByteBuffer rows = AlignedBuffers.allocate(DType.F32, (long) positionIds.length * headSize);
+        for (int i = 0; i < positionIds.length; i++) {
+            rows.put(i * rowBytes, table, positionIds[i] * rowBytes, rowBytes);
         }
-        return library.input(rows, DType.F32, count, at.length / count, headSize);
+        return library.input(rows, DType.F32, count, positionIds.length / count, headSize);
     }
 
     private DeviceTensor view(ByteBuffer table, int from, int to) {
-        int row = headSize * Float.BYTES;
-        ByteBuffer slice = table.slice(from * row, (to - from) * row).order(table.order());
+        int rowBytes = headSize * Float.BYTES;
+        ByteBuffer slice = table.slice(from * rowBytes, (to - from) * rowBytes).order(table.order());
         return library.input(slice, DType.F32, to - from, headSize);
     }
 

@@ -15,12 +15,12 @@ public record RowLayout(int length, List<Row> rows) {
     /**
      * The layout of one row.
      *
-     * @param firsts the start offsets of its examples, beginning with 0
+     * @param starts the start offsets of its examples, beginning with 0
      * @param end the offset at which padding starts
      */
-    public record Row(int[] firsts, int end) {}
+    public record Row(int[] starts, int end) {}
 
-    private static final int[] ALONE = {0};
+    private static final int[] SINGLE_EXAMPLE = {0};
 
     /** Creates a layout without packing or padding. */
     static RowLayout whole(int rows, int length) {
@@ -36,12 +36,12 @@ public record RowLayout(int length, List<Row> rows) {
     /** Creates a layout with one right-padded sequence per row. */
     static RowLayout padded(int length, int... ends) {
         return new RowLayout(
-                length, Arrays.stream(ends).mapToObj(end -> new Row(ALONE, end)).toList());
+                length, Arrays.stream(ends).mapToObj(end -> new Row(SINGLE_EXAMPLE, end)).toList());
     }
 
     /** Whether a row has more than one example. */
     boolean packed() {
-        return rows.stream().anyMatch(row -> row.firsts.length > 1);
+        return rows.stream().anyMatch(row -> row.starts.length > 1);
     }
 
     /** Whether a row has padding. */
@@ -52,12 +52,12 @@ public record RowLayout(int length, List<Row> rows) {
     /** Returns the row-major position ids. They restart with each example and continue through the padding. */
     int[] positions() {
         int[] positions = new int[rows.size() * length];
-        int at = 0;
+        int index = 0;
         for (Row row : rows) {
             int next = 0;
             for (int i = 0; i < length; i++) {
-                next += next < row.firsts.length && row.firsts[next] == i ? 1 : 0;
-                positions[at++] = i - row.firsts[next - 1];
+                next += next < row.starts.length && row.starts[next] == i ? 1 : 0;
+                positions[index++] = i - row.starts[next - 1];
             }
         }
         return positions;
@@ -67,25 +67,25 @@ public record RowLayout(int length, List<Row> rows) {
      * Returns the attention segments for the kernels. Each has five values: row, first query, end of queries, first
      * key, end of keys.
      *
-     * @param paddingCounts whether outputs at padding positions affect the result. If so, padding attends to the last
+     * @param includePadding whether outputs at padding positions affect the result. If so, padding attends to the last
      *     example but not to itself.
      */
-    long[] parts(boolean paddingCounts) {
-        List<long[]> parts = new ArrayList<>();
+    long[] segments(boolean includePadding) {
+        List<long[]> segments = new ArrayList<>();
         for (int i = 0; i < rows.size(); i++) {
             Row row = rows.get(i);
-            for (int k = 0; k < row.firsts.length; k++) {
-                int first = row.firsts[k];
-                int end = k + 1 < row.firsts.length ? row.firsts[k + 1] : row.end;
+            for (int k = 0; k < row.starts.length; k++) {
+                int first = row.starts[k];
+                int end = k + 1 < row.starts.length ? row.starts[k + 1] : row.end;
                 if (first < end) {
-                    parts.add(new long[] {i, first, end, first, end});
+                    segments.add(new long[] {i, first, end, first, end});
                 }
             }
-            int last = row.firsts[row.firsts.length - 1];
-            if (paddingCounts && last < row.end && row.end < length) {
-                parts.add(new long[] {i, row.end, length, last, row.end});
+            int last = row.starts[row.starts.length - 1];
+            if (includePadding && last < row.end && row.end < length) {
+                segments.add(new long[] {i, row.end, length, last, row.end});
             }
         }
-        return parts.stream().flatMapToLong(Arrays::stream).toArray();
+        return segments.stream().flatMapToLong(Arrays::stream).toArray();
     }
 }

@@ -27,17 +27,17 @@ final class SeparateCaches implements KvStore {
         long[] shape = {
             1, spec.attention().kvHeads(), capacity, spec.attention().headSize()
         };
-        List<DeviceTensor> own = new ArrayList<>();
+        List<DeviceTensor> cacheTensors = new ArrayList<>();
         try {
-            while (own.size() < 2 * spec.layers()) {
-                own.add(library.memory().unset(shape));
+            while (cacheTensors.size() < 2 * spec.layers()) {
+                cacheTensors.add(library.memory().empty(shape));
             }
         } catch (RuntimeException e) {
-            own.forEach(DeviceTensor::close);
+            cacheTensors.forEach(DeviceTensor::close);
             throw e;
         }
         KvCache cache = new KvCache(this, capacity);
-        tensors.put(cache, own);
+        tensors.put(cache, cacheTensors);
         return cache;
     }
 
@@ -48,10 +48,10 @@ final class SeparateCaches implements KvStore {
 
     @Override
     public void copy(KvCache from, KvCache to, int first, int end) {
-        List<DeviceTensor> both = new ArrayList<>(tensors.get(from));
-        both.addAll(tensors.get(to));
+        List<DeviceTensor> sourceAndTarget = new ArrayList<>(tensors.get(from));
+        sourceAndTarget.addAll(tensors.get(to));
         try (DeviceTensor range = library.memory().integers(first, end)) {
-            library.kernel("copy_positions").callWith(both, range).close();
+            library.kernel("copy_positions").callWith(sourceAndTarget, range).close();
         }
     }
 
@@ -70,9 +70,9 @@ final class SeparateCaches implements KvStore {
 
     @Override
     public void free(KvCache cache) {
-        List<DeviceTensor> own = tensors.remove(cache);
-        if (own != null) {
-            own.forEach(DeviceTensor::close);
+        List<DeviceTensor> cacheTensors = tensors.remove(cache);
+        if (cacheTensors != null) {
+            cacheTensors.forEach(DeviceTensor::close);
         }
     }
 }

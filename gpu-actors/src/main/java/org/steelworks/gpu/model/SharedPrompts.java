@@ -12,36 +12,36 @@ import java.util.stream.LongStream;
  * last token, whose target differs between answers, and ends at its last target.
  *
  * @param origins the micro-batch index of each token in the row
- * @param parts the attention segments, as in {@link RowLayout#parts}
+ * @param segments the attention segments, as in {@link RowLayout#segments}
  */
-record SharedPrompts(int[] origins, long[] parts) {
+record SharedPrompts(int[] origins, long[] segments) {
 
     static SharedPrompts of(MicroBatch rows) {
         IntStream.Builder origins = IntStream.builder();
-        LongStream.Builder parts = LongStream.builder();
+        LongStream.Builder segments = LongStream.builder();
         int end = 0;
         for (int first = 0; first < rows.batch(); first += rows.group()) {
             int shared = sharedLength(rows, first);
-            int prompt = end;
-            end = append(first * rows.length(), shared, end, origins, parts);
-            int answers = end;
+            int promptStart = end;
+            end = append(first * rows.length(), shared, end, origins, segments);
+            int answersStart = end;
             for (int row = first; row < first + rows.group(); row++) {
-                end = append(row * rows.length() + shared, neededLength(rows, row) - shared, end, origins, parts);
+                end = append(row * rows.length() + shared, neededLength(rows, row) - shared, end, origins, segments);
             }
-            if (prompt < answers && answers < end) {
-                parts.add(0).add(answers).add(end).add(prompt).add(answers);
+            if (promptStart < answersStart && answersStart < end) {
+                segments.add(0).add(answersStart).add(end).add(promptStart).add(answersStart);
             }
         }
-        return new SharedPrompts(origins.build().toArray(), parts.build().toArray());
+        return new SharedPrompts(origins.build().toArray(), segments.build().toArray());
     }
 
     /** Appends tokens that attend causally to each other, and returns the new end of the row. */
-    private static int append(int origin, int count, int end, IntStream.Builder origins, LongStream.Builder parts) {
+    private static int append(int origin, int count, int end, IntStream.Builder origins, LongStream.Builder segments) {
         if (count <= 0) {
             return end;
         }
         IntStream.range(origin, origin + count).forEach(origins);
-        parts.add(0).add(end).add(end + count).add(end).add(end + count);
+        segments.add(0).add(end).add(end + count).add(end).add(end + count);
         return end + count;
     }
 
@@ -49,8 +49,8 @@ record SharedPrompts(int[] origins, long[] parts) {
     private static int sharedLength(MicroBatch rows, int first) {
         for (int i = 0; i < rows.length(); i++) {
             for (int row = first; row < first + rows.group(); row++) {
-                int at = row * rows.length() + i;
-                if (rows.target(at) != MicroBatch.NOT_LEARNT || rows.id(at) != rows.id(first * rows.length() + i)) {
+                int index = row * rows.length() + i;
+                if (rows.target(index) != MicroBatch.IGNORE_INDEX || rows.id(index) != rows.id(first * rows.length() + i)) {
                     return i;
                 }
             }
@@ -61,7 +61,7 @@ record SharedPrompts(int[] origins, long[] parts) {
     /** The positions of a row up to its last target. */
     private static int neededLength(MicroBatch rows, int row) {
         int length = rows.length();
-        while (length > 0 && rows.target(row * rows.length() + length - 1) == MicroBatch.NOT_LEARNT) {
+        while (length > 0 && rows.target(row * rows.length() + length - 1) == MicroBatch.IGNORE_INDEX) {
             length--;
         }
         return length;

@@ -27,8 +27,8 @@ import org.steelworks.gpu.tensor.TensorScope;
  */
 public final class SteelDecoder implements AutoCloseable {
     /** The number of rows per head chunk for a vocabulary size. It is part of the fingerprint. */
-    public static int headChunkRows(int vocabulary, TrainSpec.Device device) {
-        return Head.chunkRows(vocabulary, Placement.of(device));
+    public static int headChunkRows(int vocabSize, TrainSpec.Device device) {
+        return Head.chunkRows(vocabSize, Placement.of(device));
     }
 
     private final Network network;
@@ -48,15 +48,15 @@ public final class SteelDecoder implements AutoCloseable {
             KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         if (library.memory().placement() == Placement.CUDA) {
             CudaSupportRule.refusal(table.spec().attention().headSize(), precision, CudaDriver.capability())
-                    .ifPresent(why -> {
-                        throw new DeviceMissingException(why);
+                    .ifPresent(reason -> {
+                        throw new DeviceMissingException(reason);
                     });
         }
         this.network = new Network(library, table, precision, arithmetic);
         TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         this.decoding = new DecodingPlan(table.spec(), device, precision);
         this.store = decoding.pooled()
-                ? new KvPool(library, decoding, network.head::dropVocabulary)
+                ? new KvPool(library, decoding, network.head::dropCachedLmHead)
                 : new SeparateCaches(library, table.spec());
     }
 
@@ -84,8 +84,8 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /** Allocates a device-only gradient. The caller closes it. */
-    public DeviceVectors gradientAlone() {
-        return DeviceVectors.alone(network.library, network.table);
+    public DeviceVectors deviceOnlyGradient() {
+        return DeviceVectors.deviceOnly(network.library, network.table);
     }
 
     public Placement placement() {
@@ -102,7 +102,7 @@ public final class SteelDecoder implements AutoCloseable {
             SectionListener listener,
             BooleanSupplier cancelled) {
         try (DeviceVectors bound = mirror(weights);
-                DeviceVectors sums = placement().shared() ? mirror(gradient) : gradientAlone()) {
+                DeviceVectors sums = placement().shared() ? mirror(gradient) : deviceOnlyGradient()) {
             SectionListener storing = new SectionListener() {
                 @Override
                 public void onGradient(int section) {
@@ -162,8 +162,8 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /** Computes the target log-probabilities, without gradients or entropies. */
-    public TokenObjective.Seen seen(MicroBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
-        return seen(batch, weights, false, cancelled);
+    public TokenObjective.Seen tokenScores(MicroBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
+        return tokenScores(batch, weights, false, cancelled);
     }
 
     /**
@@ -171,21 +171,21 @@ public final class SteelDecoder implements AutoCloseable {
      *
      * @param entropies whether to compute the entropies too
      */
-    public TokenObjective.Seen seen(
+    public TokenObjective.Seen tokenScores(
             MicroBatch batch, DeviceVectors weights, boolean entropies, BooleanSupplier cancelled) {
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
             Network.Arranged arranged = network.arrange(batch, scope);
-            DeviceTensor h = network.hidden(arranged.batch(), arranged.places(), weights, scope, cancellation);
+            DeviceTensor h = network.hidden(arranged.batch(), arranged.positionInfo(), weights, scope, cancellation);
             Head.Pass pass = new Head.Pass(
                     weights,
                     h,
                     network.targets(arranged.batch(), scope),
-                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                    CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                     cancellation);
-            return arranged.learnt() == null
-                    ? network.head.seen(pass, batch, entropies)
-                    : network.head.seenOfLearnt(pass, arranged.learnt(), entropies);
+            return arranged.targetTokens() == null
+                    ? network.head.tokenScores(pass, batch, entropies)
+                    : network.head.tokenScoresOnTargets(pass, arranged.targetTokens(), entropies);
         }
     }
 
@@ -196,8 +196,8 @@ public final class SteelDecoder implements AutoCloseable {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor h = network.hidden(batch, weights, scope, cancellation);
             Head.Pass pass = new Head.Pass(weights, h, network.targets(batch, scope), loss, cancellation);
-            boolean skips = network.spec.hasLora() && loss.ignoreIndex() == MicroBatch.NOT_LEARNT && targets > 0;
-            double sum = skips ? network.head.lossSumOfLearnt(pass, batch) : network.head.lossSum(pass);
+            boolean skipMasked = network.spec.hasLora() && loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0;
+            double sum = skipMasked ? network.head.lossSumOnTargets(pass, batch) : network.head.lossSum(pass);
             return new MicroBatchLoss(loss.value(sum, targets), sum, targets);
         }
     }
@@ -218,7 +218,7 @@ public final class SteelDecoder implements AutoCloseable {
         checkIds(batch);
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            logitsBehind(network.hidden(batch, weights, scope, cancellation), weights, out, cancellation);
+            nextTokenLogits(network.hidden(batch, weights, scope, cancellation), weights, out, cancellation);
         }
     }
 
@@ -268,13 +268,13 @@ public final class SteelDecoder implements AutoCloseable {
     /** Prefills tokens after the cached ones and returns the last layer's hidden states, which the caller owns. */
     public DeviceTensor read(int[] ids, DeviceVectors weights, KvCache cache, BooleanSupplier cancelled) {
         int past = cache.length();
-        checkRoom(cache, ids.length);
+        checkCapacity(cache, ids.length);
         try (TensorScope scope = new TensorScope()) {
             return extend(
                     ids,
                     weights,
                     List.of(cache),
-                    network.places(past, past + ids.length, scope),
+                    network.positionInfo(past, past + ids.length, scope),
                     1,
                     new Cancellation(cancelled));
         }
@@ -299,7 +299,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
         int[] positions = new int[rows];
         for (int row = 0; row < ids.length; row++) {
-            checkRoom(caches.get(row), 1);
+            checkCapacity(caches.get(row), 1);
             positions[row] = caches.get(row).length();
         }
         Cancellation cancellation = new Cancellation(cancelled);
@@ -308,10 +308,10 @@ public final class SteelDecoder implements AutoCloseable {
                         Arrays.copyOf(ids, rows),
                         weights,
                         caches,
-                        network.placesAt(positions, scope),
+                        network.positionInfoAt(positions, scope),
                         rows,
                         cancellation)) {
-            logitsBehind(h, weights, out, cancellation);
+            nextTokenLogits(h, weights, out, cancellation);
         }
     }
 
@@ -319,7 +319,7 @@ public final class SteelDecoder implements AutoCloseable {
             int[] ids,
             DeviceVectors weights,
             List<KvCache> caches,
-            DecoderLayer.Places places,
+            DecoderLayer.Places positionInfo,
             int rows,
             Cancellation cancellation) {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
@@ -327,16 +327,16 @@ public final class SteelDecoder implements AutoCloseable {
         checkIds(batch);
         if (decoding.pooled() && network.spec.tied()) {
             // cached until the last KV cache is closed, because the weights cannot change before then
-            network.head.keepVocabulary(weights);
+            network.head.cacheLmHead(weights);
         }
         try (TensorScope scope = new TensorScope()) {
             KvStore.Arguments cached = store.arguments(caches, rows, batch.length(), scope);
             DeviceTensor h = network.embed(network.ids(batch, scope), weights, scope);
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));
-                List<DeviceTensor> ofLayer = cached.caches().apply(section - 1);
+                List<DeviceTensor> layerCaches = cached.caches().apply(section - 1);
                 DeviceTensor next =
-                        scope.own(network.layer(weights).extend(weights, section, h, places, ofLayer, cached.pasts()));
+                        scope.own(network.layer(weights).extend(weights, section, h, positionInfo, layerCaches, cached.pasts()));
                 h.close();
                 h = next;
             }
@@ -345,7 +345,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
-    private static void checkRoom(KvCache cache, int tokens) {
+    private static void checkCapacity(KvCache cache, int tokens) {
         if (cache.length() + tokens > cache.capacity()) {
             throw new IllegalArgumentException("a cache for " + cache.capacity() + " positions cannot take " + tokens
                     + " after " + cache.length());
@@ -353,8 +353,8 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /** Writes the fp32 logits of each sequence's last hidden state, [batch, vocabulary], into {@code out}. */
-    public void logitsBehind(DeviceTensor h, DeviceVectors weights, ByteBuffer out, BooleanSupplier cancelled) {
-        logitsBehind(h, weights, out, new Cancellation(cancelled));
+    public void nextTokenLogits(DeviceTensor h, DeviceVectors weights, ByteBuffer out, BooleanSupplier cancelled) {
+        nextTokenLogits(h, weights, out, new Cancellation(cancelled));
     }
 
     /** The last position of one sequence's output, [1, 1, width]; the caller owns it. */
@@ -374,15 +374,15 @@ public final class SteelDecoder implements AutoCloseable {
      * Scores prefilled tokens. Each result row has the token's log-probability, the top log-probabilities and then
      * their ids.
      *
-     * @param before the hidden state of the token that precedes {@code ids}, [1, 1, width]
+     * @param previousHidden the hidden state of the token that precedes {@code ids}, [1, 1, width]
      * @param h the hidden states of {@code ids}
      * @param count the number of top tokens
      */
-    public float[][] alternatives(DeviceTensor before, DeviceTensor h, int[] ids, DeviceVectors weights, int count) {
+    public float[][] alternatives(DeviceTensor previousHidden, DeviceTensor h, int[] ids, DeviceVectors weights, int count) {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor targets = network.targets(MicroBatch.of(longs, longs, 1), scope);
-            float[] flat = network.head.alternatives(weights, before, h, targets, count);
+            float[] flat = network.head.alternatives(weights, previousHidden, h, targets, count);
             int width = flat.length / ids.length;
             float[][] rows = new float[ids.length][];
             for (int i = 0; i < rows.length; i++) {
@@ -392,7 +392,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
-    private void logitsBehind(DeviceTensor h, DeviceVectors weights, ByteBuffer out, Cancellation cancellation) {
+    private void nextTokenLogits(DeviceTensor h, DeviceVectors weights, ByteBuffer out, Cancellation cancellation) {
         try (DeviceTensor rows = lastPosition(h);
                 DeviceTensor logits = network.memory.view(out, h.shape()[0], network.spec.vocabSize())) {
             network.head.logits(weights, rows, logits, cancellation);

@@ -39,12 +39,12 @@ public final class SumTransfer {
     }
 
     /** A bf16 sum on the device of {@code leaf}. The caller closes it. */
-    public DeviceVectors narrowSumLike(DeviceVectors leaf) {
-        return leaf.narrowed();
+    public DeviceVectors bf16SumLike(DeviceVectors leaf) {
+        return leaf.toBf16();
     }
 
-    /** @param adding false overwrites the section of the sum, true adds to it */
-    public void move(DeviceVectors leaf, DeviceVectors sum, int section, boolean adding) {
+    /** @param accumulate false overwrites the section of the sum, true adds to it */
+    public void move(DeviceVectors leaf, DeviceVectors sum, int section, boolean accumulate) {
         for (FlatVector vector : leaf.vectors(section)) {
             try (TensorScope scope = new TensorScope()) {
                 DeviceTensor values = leaf.tensor(vector);
@@ -52,12 +52,12 @@ public final class SumTransfer {
                 if (dtype == DType.BF16 && !library.memory().placement().shared()) {
                     values = scope.own(library.kernel("narrow").call(values));
                 }
-                if (adding && sum.host() != null) {
+                if (accumulate && sum.host() != null) {
                     DeviceTensor staged = scope.own(staging(vector));
                     library.kernel("copy_into").run(staged, values);
                     values = staged;
                 }
-                library.kernel(adding ? "add_into" : "copy_into").run(sum.tensor(vector), values);
+                library.kernel(accumulate ? "add_into" : "copy_into").run(sum.tensor(vector), values);
             }
         }
     }

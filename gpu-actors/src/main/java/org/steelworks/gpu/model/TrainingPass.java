@@ -14,7 +14,7 @@ final class TrainingPass implements AutoCloseable {
 
     private final Network network;
     private final TensorScope scope = new TensorScope();
-    private final Deque<Kept> kept = new ArrayDeque<>();
+    private final Deque<Kept> savedLayers = new ArrayDeque<>();
     private final int recomputeLayers;
     private final GradientTarget target;
     private final Cancellation cancellation;
@@ -35,7 +35,7 @@ final class TrainingPass implements AutoCloseable {
 
     /** Runs the head's forward and backward pass on the last layer's output. */
     private interface Top {
-        Ended end(DeviceTensor h, DeviceTensor targets);
+        Ended apply(DeviceTensor h, DeviceTensor targets);
     }
 
     /** Loss of a pass, and the gradient of the head's input. */
@@ -43,13 +43,13 @@ final class TrainingPass implements AutoCloseable {
 
     MicroBatchLoss run(MicroBatch batch, CausalLmLoss loss, SectionListener listener) {
         long targets = batch.checkedTargets(network.spec.vocabSize(), loss.ignoreIndex());
-        return run(batch, network.places(batch, scope), listener, (h, wanted) -> {
-            Head.Pass pass = new Head.Pass(weights, h, wanted, loss, cancellation);
+        return run(batch, network.positionInfo(batch, scope), listener, (h, targetIds) -> {
+            Head.Pass pass = new Head.Pass(weights, h, targetIds, loss, cancellation);
             double rowFactor = loss.rowFactor(targets, target.factor());
-            boolean skips = loss.ignoreIndex() == MicroBatch.NOT_LEARNT && targets > 0 && network.skipsMaskedLogits();
-            Head.Result result = skips
-                    ? network.head.forwardBackwardOfLearnt(pass, batch, rowFactor, target.sums(), target.adding())
-                    : network.head.forwardBackward(pass, rowFactor, target.sums(), target.adding());
+            boolean skipMasked = loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0 && network.skipsMaskedLogits();
+            Head.Result result = skipMasked
+                    ? network.head.forwardBackwardOnTargets(pass, batch, rowFactor, target.sums(), target.accumulate())
+                    : network.head.forwardBackward(pass, rowFactor, target.sums(), target.accumulate());
             double value = loss.value(result.lossSum(), targets);
             return new Ended(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
         });
@@ -58,53 +58,53 @@ final class TrainingPass implements AutoCloseable {
     /** Runs the pass with a {@link TokenObjective}. */
     MicroBatchLoss run(MicroBatch batch, TokenObjective objective, SectionListener listener) {
         Network.Arranged arranged = network.arrange(batch, scope);
-        return run(arranged.batch(), arranged.places(), listener, (h, wanted) -> {
-            Head.Pass pass = new Head.Pass(weights, h, wanted, CausalLmLoss.plain(MicroBatch.NOT_LEARNT), cancellation);
-            Head.Weighed result = arranged.learnt() == null
-                    ? network.head.weighted(pass, batch, objective, target.factor(), target.sums(), target.adding())
-                    : network.head.weightedOfLearnt(
-                            pass, arranged.learnt(), objective, target.factor(), target.sums(), target.adding());
-            TokenObjective.Weighed weighed = result.loss();
+        return run(arranged.batch(), arranged.positionInfo(), listener, (h, targetIds) -> {
+            Head.Pass pass = new Head.Pass(weights, h, targetIds, CausalLmLoss.plain(MicroBatch.IGNORE_INDEX), cancellation);
+            Head.Weighed result = arranged.targetTokens() == null
+                    ? network.head.weighted(pass, batch, objective, target.factor(), target.sums(), target.accumulate())
+                    : network.head.weightedOnTargets(
+                            pass, arranged.targetTokens(), objective, target.factor(), target.sums(), target.accumulate());
+            TokenObjective.Weighed objectiveResult = result.loss();
             return new Ended(
-                    new MicroBatchLoss(weighed.loss(), weighed.loss(), weighed.counted(), weighed.figures()),
+                    new MicroBatchLoss(objectiveResult.loss(), objectiveResult.loss(), objectiveResult.count(), objectiveResult.metrics()),
                     result.gradient());
         });
     }
 
-    private MicroBatchLoss run(MicroBatch batch, DecoderLayer.Places places, SectionListener listener, Top top) {
+    private MicroBatchLoss run(MicroBatch batch, DecoderLayer.Places positions, SectionListener listener, Top headStep) {
         DeviceTensor ids = network.ids(batch, scope);
-        DeviceTensor h = forward(ids, places, listener);
-        begin(network.spec.layers() + 1, listener);
-        Ended ended = top.end(h, network.targets(batch, scope));
-        DeviceTensor gradient = scope.own(ended.gradient());
+        DeviceTensor h = forward(ids, positions, listener);
+        loadSection(network.spec.layers() + 1, listener);
+        Ended headResult = headStep.apply(h, network.targets(batch, scope));
+        DeviceTensor gradient = scope.own(headResult.gradient());
         h.close();
         listener.onGradient(network.spec.layers() + 1);
-        gradient = backward(gradient, places, listener);
+        gradient = backward(gradient, positions, listener);
         cancellation.check("gradient of the embedding");
         if (network.firstTrainedSection() == 0) {
             boolean headWrote = network.spec.tied();
-            network.embedBackward(ids, gradient, target.sums(), target.adding() || headWrote);
+            network.embedBackward(ids, gradient, target.sums(), target.accumulate() || headWrote);
         }
         listener.onGradient(0);
-        return ended.loss();
+        return headResult.loss();
     }
 
-    private DeviceTensor forward(DeviceTensor ids, DecoderLayer.Places places, SectionListener listener) {
-        begin(0, listener);
+    private DeviceTensor forward(DeviceTensor ids, DecoderLayer.Places positions, SectionListener listener) {
+        loadSection(0, listener);
         DeviceTensor h = network.embed(ids, weights, scope);
         for (int section = 1; section <= network.spec.layers(); section++) {
             cancellation.check("layer " + (section - 1));
-            begin(section, listener);
+            loadSection(section, listener);
             if (section < network.firstTrainedSection()) {
                 try (DeviceTensor input = h) {
-                    h = scope.own(network.layer(weights).infer(weights, section, input, places));
+                    h = scope.own(network.layer(weights).infer(weights, section, input, positions));
                 }
             } else if (section <= recomputeLayers) {
-                kept.push(new Kept(h, null));
-                h = scope.own(network.layer(weights).infer(weights, section, h, places));
+                savedLayers.push(new Kept(h, null));
+                h = scope.own(network.layer(weights).infer(weights, section, h, positions));
             } else {
-                Layer.Trace trace = network.layer(weights).trace(weights, section, h, places);
-                kept.push(new Kept(null, trace));
+                Layer.Trace trace = network.layer(weights).trace(weights, section, h, positions);
+                savedLayers.push(new Kept(null, trace));
                 h = scope.own(trace.out());
             }
         }
@@ -112,28 +112,28 @@ final class TrainingPass implements AutoCloseable {
     }
 
     /** Waits for a section's weights and loads them before their first use. */
-    private void begin(int section, SectionListener listener) {
+    private void loadSection(int section, SectionListener listener) {
         listener.beforeForward(section);
         weights.load(section);
     }
 
-    private DeviceTensor backward(DeviceTensor head, DecoderLayer.Places places, SectionListener listener) {
-        DeviceTensor gradient = head;
+    private DeviceTensor backward(DeviceTensor headGradient, DecoderLayer.Places positions, SectionListener listener) {
+        DeviceTensor gradient = headGradient;
         for (int section = network.spec.layers(); section >= 1; section--) {
             cancellation.check("gradient of layer " + (section - 1));
             if (section < network.firstTrainedSection()) {
                 listener.onGradient(section);
                 continue;
             }
-            Kept layer = kept.pop();
+            Kept layer = savedLayers.pop();
             Layer.Trace trace = layer.trace != null
                     ? layer.trace
-                    : network.layer(weights).trace(weights, section, layer.input, places);
+                    : network.layer(weights).trace(weights, section, layer.input, positions);
             try (trace) {
                 if (layer.trace == null) {
                     trace.out().close();
                 }
-                DeviceTensor next = scope.own(trace.backward(gradient, target.sums(), target.adding()));
+                DeviceTensor next = scope.own(trace.backward(gradient, target.sums(), target.accumulate()));
                 gradient.close();
                 gradient = next;
             }
@@ -144,7 +144,7 @@ final class TrainingPass implements AutoCloseable {
 
     @Override
     public void close() {
-        for (Kept layer : kept) {
+        for (Kept layer : savedLayers) {
             if (layer.trace != null) {
                 layer.trace.close();
             }

@@ -13,7 +13,7 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
     public DpoLoss(ObjectiveSpec.Dpo settings, double[] reference) {
         this(settings, reference, false);
     }
-    /** The indices into {@link Weighed#figures}. Each value is a sum over pairs. */
+    /** The indices into {@link Weighed#metrics}. Each value is a sum over pairs. */
     public enum Figure {
         PAIRS,
         REWARD_CHOSEN,
@@ -24,46 +24,46 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
     }
 
     @Override
-    public Weighed weigh(Seen seen) {
-        float[] tokens = new float[seen.logProbs().length];
-        double[] figures = new double[Figure.values().length];
+    public Weighed evaluate(Seen scores) {
+        float[] logProbGradients = new float[scores.logProbs().length];
+        double[] metrics = new double[Figure.values().length];
         double loss = 0;
-        for (int chosen = 0; chosen < seen.rows(); chosen += 2) {
+        for (int chosen = 0; chosen < scores.rows(); chosen += 2) {
             int rejected = chosen + 1;
-            double better = ratio(seen, chosen);
-            double worse = ratio(seen, rejected);
-            double margin = settings.beta() * (better - worse);
-            double wrong = settings.labelSmoothing();
-            loss += (1 - wrong) * softplus(-margin) + wrong * softplus(margin);
+            double chosenLogRatio = logRatio(scores, chosen);
+            double rejectedLogRatio = logRatio(scores, rejected);
+            double margin = settings.beta() * (chosenLogRatio - rejectedLogRatio);
+            double smoothing = settings.labelSmoothing();
+            loss += (1 - smoothing) * softplus(-margin) + smoothing * softplus(margin);
             // the derivative of the loss with respect to the difference of the log-ratios
-            double slope = settings.beta() * (wrong * sigmoid(margin) - (1 - wrong) * sigmoid(-margin));
-            double own = settings.sftWeight() / Math.max(1, seen.learnt(chosen));
-            loss -= own * seen.sum(chosen);
-            spread(seen, chosen, slope / divisor(seen, chosen) - own, tokens);
-            spread(seen, rejected, -slope / divisor(seen, rejected), tokens);
-            figures[Figure.PAIRS.ordinal()]++;
-            figures[Figure.REWARD_CHOSEN.ordinal()] += settings.beta() * better;
-            figures[Figure.REWARD_REJECTED.ordinal()] += settings.beta() * worse;
-            figures[Figure.ORDERED.ordinal()] += better > worse ? 1 : 0;
-            figures[Figure.LOGP_CHOSEN.ordinal()] += seen.sum(chosen);
-            figures[Figure.LOGP_REJECTED.ordinal()] += seen.sum(rejected);
+            double slope = settings.beta() * (smoothing * sigmoid(margin) - (1 - smoothing) * sigmoid(-margin));
+            double sftWeight = settings.sftWeight() / Math.max(1, scores.unmasked(chosen));
+            loss -= sftWeight * scores.sum(chosen);
+            fillRow(scores, chosen, slope / divisor(scores, chosen) - sftWeight, logProbGradients);
+            fillRow(scores, rejected, -slope / divisor(scores, rejected), logProbGradients);
+            metrics[Figure.PAIRS.ordinal()]++;
+            metrics[Figure.REWARD_CHOSEN.ordinal()] += settings.beta() * chosenLogRatio;
+            metrics[Figure.REWARD_REJECTED.ordinal()] += settings.beta() * rejectedLogRatio;
+            metrics[Figure.ORDERED.ordinal()] += chosenLogRatio > rejectedLogRatio ? 1 : 0;
+            metrics[Figure.LOGP_CHOSEN.ordinal()] += scores.sum(chosen);
+            metrics[Figure.LOGP_REJECTED.ordinal()] += scores.sum(rejected);
         }
-        return new Weighed(loss, seen.rows() / 2, tokens, new float[tokens.length], figures);
+        return new Weighed(loss, scores.rows() / 2, logProbGradients, new float[logProbGradients.length], metrics);
     }
 
     /** The log-ratio of an answer's probability under the policy and the reference. */
-    private double ratio(Seen seen, int row) {
-        double sum = rounded ? (float) seen.sum(row) : seen.sum(row);
-        return (sum - reference[row]) / divisor(seen, row);
+    private double logRatio(Seen scores, int row) {
+        double sum = rounded ? (float) scores.sum(row) : scores.sum(row);
+        return (sum - reference[row]) / divisor(scores, row);
     }
 
-    private double divisor(Seen seen, int row) {
-        return settings.lengthNormalized() ? Math.max(1, seen.learnt(row)) : 1;
+    private double divisor(Seen scores, int row) {
+        return settings.lengthNormalized() ? Math.max(1, scores.unmasked(row)) : 1;
     }
 
-    private static void spread(Seen seen, int row, double weight, float[] into) {
-        for (int i = row * seen.length(); i < (row + 1) * seen.length(); i++) {
-            into[i] = seen.learnt()[i] ? (float) weight : 0;
+    private static void fillRow(Seen scores, int row, double weight, float[] gradients) {
+        for (int i = row * scores.length(); i < (row + 1) * scores.length(); i++) {
+            gradients[i] = scores.unmasked()[i] ? (float) weight : 0;
         }
     }
 

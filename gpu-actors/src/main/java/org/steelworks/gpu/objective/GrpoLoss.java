@@ -7,17 +7,17 @@ import org.steelworks.core.spec.ObjectiveSpec;
  * GRPO's clipped objective with a KL penalty and an entropy bonus. Each row is one answer.
  *
  * @param advantages the advantage of each row
- * @param before the old policy's log-probability at each position, or null for on-policy updates, in which every ratio
+ * @param oldLogProbs the old policy's log-probability at each position, or null for on-policy updates, in which every ratio
  *     is 1
  * @param reference the reference model's log-probability at each position, or null if the KL weight is 0
  */
-public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[] before, float[] reference)
+public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[] oldLogProbs, float[] reference)
         implements TokenObjective {
     /** A token's KL estimate is clamped to this value and has no gradient above it. */
-    private static final double MOST_KL = 10;
+    private static final double MAX_KL = 10;
 
     /**
-     * The indices into {@link Weighed#figures}. The first four are sums over target tokens. The caller fills in the
+     * The indices into {@link Weighed#metrics}. The first four are sums over target tokens. The caller fills in the
      * rest from the rewards.
      */
     public enum Figure {
@@ -42,56 +42,56 @@ public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[]
     }
 
     @Override
-    public boolean wantsEntropy() {
+    public boolean needsEntropy() {
         return settings.entropy() != 0;
     }
 
     @Override
-    public Weighed weigh(Seen seen) {
-        float[] tokens = new float[seen.logProbs().length];
-        float[] entropies = new float[tokens.length];
-        double[] figures = new double[Figure.values().length];
+    public Weighed evaluate(Seen scores) {
+        float[] logProbGradients = new float[scores.logProbs().length];
+        float[] entropyGradients = new float[logProbGradients.length];
+        double[] metrics = new double[Figure.values().length];
         double loss = 0;
-        long learnt = 0;
-        for (int row = 0; row < seen.rows(); row++) {
-            int count = seen.learnt(row);
-            learnt += count;
-            double share =
+        long targetCount = 0;
+        for (int row = 0; row < scores.rows(); row++) {
+            int count = scores.unmasked(row);
+            targetCount += count;
+            double weight =
                     switch (settings.mean()) {
                         case TOKEN -> 1;
                         case SEQUENCE -> 1.0 / Math.max(1, count);
                         case CONSTANT -> 1.0 / settings.newTokens();
                     };
-            for (int i = row * seen.length(); i < (row + 1) * seen.length(); i++) {
-                if (seen.learnt()[i]) {
-                    loss += share * token(seen, i, advantages[row], share, tokens, figures);
-                    entropies[i] = (float) (-share * settings.entropy());
+            for (int i = row * scores.length(); i < (row + 1) * scores.length(); i++) {
+                if (scores.unmasked()[i]) {
+                    loss += weight * tokenLoss(scores, i, advantages[row], weight, logProbGradients, metrics);
+                    entropyGradients[i] = (float) (-weight * settings.entropy());
                 }
             }
         }
-        long counted = settings.mean() == ObjectiveSpec.Mean.TOKEN ? learnt : seen.rows();
-        return new Weighed(loss, counted, tokens, entropies, figures);
+        long denominator = settings.mean() == ObjectiveSpec.Mean.TOKEN ? targetCount : scores.rows();
+        return new Weighed(loss, denominator, logProbGradients, entropyGradients, metrics);
     }
 
-    private double token(Seen seen, int i, double advantage, double share, float[] weights, double[] figures) {
-        double now = seen.logProbs()[i];
-        double ratio = before == null ? 1 : StrictMath.exp(now - before[i]);
-        double kept = Math.min(Math.max(ratio, 1 - settings.clip()), 1 + settings.clip());
-        boolean clipped = -advantage * kept > -advantage * ratio;
-        double loss = -advantage * (clipped ? kept : ratio);
+    private double tokenLoss(Seen scores, int i, double advantage, double weight, float[] gradients, double[] metrics) {
+        double logProb = scores.logProbs()[i];
+        double ratio = oldLogProbs == null ? 1 : StrictMath.exp(logProb - oldLogProbs[i]);
+        double clippedRatio = Math.min(Math.max(ratio, 1 - settings.clip()), 1 + settings.clip());
+        boolean clipped = -advantage * clippedRatio > -advantage * ratio;
+        double loss = -advantage * (clipped ? clippedRatio : ratio);
         double slope = clipped ? 0 : -advantage * ratio;
         if (reference != null) {
-            double away = reference[i] - now;
-            double likelier = StrictMath.exp(away);
-            double distance = likelier - away - 1;
-            loss += settings.kl() * Math.min(distance, MOST_KL);
-            slope += distance > MOST_KL ? 0 : settings.kl() * (1 - likelier);
-            figures[Figure.KL.ordinal()] += Math.min(distance, MOST_KL);
+            double logRatio = reference[i] - logProb;
+            double referenceRatio = StrictMath.exp(logRatio);
+            double kl = referenceRatio - logRatio - 1;
+            loss += settings.kl() * Math.min(kl, MAX_KL);
+            slope += kl > MAX_KL ? 0 : settings.kl() * (1 - referenceRatio);
+            metrics[Figure.KL.ordinal()] += Math.min(kl, MAX_KL);
         }
-        weights[i] = (float) (share * slope);
-        figures[Figure.TOKENS.ordinal()]++;
-        figures[Figure.ENTROPY.ordinal()] += seen.entropies()[i];
-        figures[Figure.CLIPPED.ordinal()] += clipped ? 1 : 0;
-        return loss - settings.entropy() * seen.entropies()[i];
+        gradients[i] = (float) (weight * slope);
+        metrics[Figure.TOKENS.ordinal()]++;
+        metrics[Figure.ENTROPY.ordinal()] += scores.entropies()[i];
+        metrics[Figure.CLIPPED.ordinal()] += clipped ? 1 : 0;
+        return loss - settings.entropy() * scores.entropies()[i];
     }
 }

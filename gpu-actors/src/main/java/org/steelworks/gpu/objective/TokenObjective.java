@@ -10,25 +10,25 @@ public interface TokenObjective {
      *
      * @param rows the number of sequences
      * @param length the sequence length
-     * @param learnt the loss mask. The other values are meaningless at positions where it is false.
+     * @param unmasked the loss mask. The other values are meaningless at positions where it is false.
      * @param logProbs the log-probability of each target
-     * @param entropies the entropy of each distribution, or zeros unless {@link #wantsEntropy}
+     * @param entropies the entropy of each distribution, or zeros unless {@link #needsEntropy}
      */
-    record Seen(int rows, int length, boolean[] learnt, float[] logProbs, float[] entropies) {
+    record Seen(int rows, int length, boolean[] unmasked, float[] logProbs, float[] entropies) {
         /** Sums one row's unmasked log-probabilities in fp64. */
         public double sum(int row) {
             double sum = 0;
             for (int i = row * length; i < (row + 1) * length; i++) {
-                sum += learnt[i] ? logProbs[i] : 0;
+                sum += unmasked[i] ? logProbs[i] : 0;
             }
             return sum;
         }
 
         /** Counts one row's unmasked targets. */
-        public int learnt(int row) {
+        public int unmasked(int row) {
             int count = 0;
             for (int i = row * length; i < (row + 1) * length; i++) {
-                count += learnt[i] ? 1 : 0;
+                count += unmasked[i] ? 1 : 0;
             }
             return count;
         }
@@ -38,17 +38,17 @@ public interface TokenObjective {
      * A loss and its gradients.
      *
      * @param loss the summed loss
-     * @param counted the number of items in the sum, over which the step's loss is averaged
-     * @param tokens the gradient with respect to each log-probability
+     * @param count the number of items in the sum, over which the step's loss is averaged
+     * @param logProbGradients the gradient with respect to each log-probability
      * @param entropies the gradient with respect to each entropy
-     * @param figures metric sums for reporting, in an order defined by the objective
+     * @param metrics metric sums for reporting, in an order defined by the objective
      */
-    record Weighed(double loss, long counted, float[] tokens, float[] entropies, double[] figures) {}
+    record Weighed(double loss, long count, float[] logProbGradients, float[] entropies, double[] metrics) {}
 
-    Weighed weigh(Seen seen);
+    Weighed evaluate(Seen scores);
 
     /** Whether the loss uses entropies, which take extra time to compute. */
-    default boolean wantsEntropy() {
+    default boolean needsEntropy() {
         return false;
     }
 }

@@ -20,10 +20,10 @@ public final class AdamW {
      *
      * @param weight master weights
      * @param gradient reduced gradient before clipping
-     * @param moment first moment
-     * @param square second moment
+     * @param firstMoment first moment
+     * @param secondMoment second moment
      */
-    public record BucketState(ByteBuffer weight, ByteBuffer gradient, ByteBuffer moment, ByteBuffer square) {}
+    public record BucketState(ByteBuffer weight, ByteBuffer gradient, ByteBuffer firstMoment, ByteBuffer secondMoment) {}
 
     /**
      * The parameters of one optimizer step.
@@ -63,8 +63,8 @@ public final class AdamW {
                 kernel.run(
                         view(state.weight, run, scope),
                         view(state.gradient, run, scope),
-                        view(state.moment, run, scope),
-                        view(state.square, run, scope),
+                        view(state.firstMoment, run, scope),
+                        view(state.secondMoment, run, scope),
                         counter,
                         settings);
             }

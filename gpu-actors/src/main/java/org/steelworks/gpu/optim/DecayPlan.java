@@ -47,8 +47,8 @@ public final class DecayPlan {
         }
         int last = runs.size() - 1;
         if (last >= 0 && runs.get(last).weightDecay == decay) {
-            Run before = runs.get(last);
-            runs.set(last, new Run(before.from, before.length + (int) (to - from), decay));
+            Run previous = runs.get(last);
+            runs.set(last, new Run(previous.from, previous.length + (int) (to - from), decay));
         } else {
             runs.add(new Run((int) from, (int) (to - from), decay));
         }

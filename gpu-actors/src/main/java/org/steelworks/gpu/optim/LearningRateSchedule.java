@@ -13,12 +13,12 @@ import org.steelworks.core.spec.TrainSpec;
  *   <li>cosine: half a period
  *   <li>linear
  *   <li>constant: stays at lr, even after M
- *   <li>wsd: stays at lr for a fraction {@value #STABLE_SHARE} of the way from W to M, then falls linearly
+ *   <li>wsd: stays at lr for a fraction {@value #STABLE_FRACTION} of the way from W to M, then falls linearly
  * </ul>
  */
 public final class LearningRateSchedule {
     /** The fraction of the decay period after which wsd starts to fall. */
-    public static final double STABLE_SHARE = 0.9;
+    public static final double STABLE_FRACTION = 0.9;
 
     private final TrainSpec.Schedule schedule;
     private final double peak;
@@ -64,16 +64,16 @@ public final class LearningRateSchedule {
         if (microStep > end) {
             return schedule.minLr();
         }
-        double share = end == warmup ? 1 : (double) (microStep - warmup) / (end - warmup);
-        return schedule.minLr() + height(share) * (peak - schedule.minLr());
+        double progress = end == warmup ? 1 : (double) (microStep - warmup) / (end - warmup);
+        return schedule.minLr() + decayFactor(progress) * (peak - schedule.minLr());
     }
 
-    private double height(double share) {
+    private double decayFactor(double progress) {
         return switch (schedule.name()) {
-            case COSINE -> 0.5 * (1 + StrictMath.cos(Math.PI * share));
-            case LINEAR -> 1 - share;
+            case COSINE -> 0.5 * (1 + StrictMath.cos(Math.PI * progress));
+            case LINEAR -> 1 - progress;
             case CONSTANT -> 1;
-            case WSD -> share <= STABLE_SHARE ? 1 : (1 - share) / (1 - STABLE_SHARE);
+            case WSD -> progress <= STABLE_FRACTION ? 1 : (1 - progress) / (1 - STABLE_FRACTION);
         };
     }
 }

@@ -21,12 +21,12 @@ public final class WeightNarrowing {
      * limit.
      *
      * @param destination the bf16 output
-     * @param range the fp32 input
+     * @param source the fp32 input
      */
-    public void narrow(ByteBuffer destination, ByteBuffer range) {
-        int elements = range.remaining() / Float.BYTES;
+    public void narrow(ByteBuffer destination, ByteBuffer source) {
+        int elements = source.remaining() / Float.BYTES;
         try (DeviceTensor to = library.view(destination, DType.BF16, elements);
-                DeviceTensor from = library.memory().view(range, elements)) {
+                DeviceTensor from = library.memory().view(source, elements)) {
             narrowInto.run(to, from);
         }
     }

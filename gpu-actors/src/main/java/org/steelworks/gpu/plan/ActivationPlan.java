@@ -24,7 +24,7 @@ final class ActivationPlan {
     private final int chunkRows;
     private final boolean widened;
     /** The element size of the matmul dtype in bytes. */
-    private final int product;
+    private final int matmulBytes;
 
     private final long d;
     private final long w;
@@ -41,7 +41,7 @@ final class ActivationPlan {
         this.tokens = shape.tokens();
         this.chunkRows = (int) Math.min(chunkRows, shape.logits());
         this.widened = mixed && widened;
-        this.product = mixed ? BF16 : FP32;
+        this.matmulBytes = mixed ? BF16 : FP32;
         this.d = spec.hiddenSize();
         this.w = (long) spec.feedForward().experts() * spec.feedForward().innerSize();
     }
@@ -49,27 +49,27 @@ final class ActivationPlan {
     /** The peak in bytes. */
     long peak() {
         long inputs = tokens * d * FP32 * train.recomputeLayers();
-        long kept = keptByLayer() * (spec.layers() - train.recomputeLayers());
-        long last = keptByLayer();
-        long lastLayer = inputs + (kept > 0 ? kept : last) + layerBackward();
-        return Math.max(inputs + kept + head(), lastLayer);
+        long saved = savedPerLayer() * (spec.layers() - train.recomputeLayers());
+        long last = savedPerLayer();
+        long lastLayer = inputs + (saved > 0 ? saved : last) + layerBackward();
+        return Math.max(inputs + saved + head(), lastLayer);
     }
 
     /**
      * The bytes saved per layer: input, h1, qkv, attention output, log-sum-exp, two norms and the feed-forward
      * activations.
      */
-    private long keptByLayer() {
+    private long savedPerLayer() {
         AttentionSpec heads = spec.attention();
-        long attention = FP32 * (2 * d + heads.heads() + 2) + product * 2L * (heads.queryWidth() + heads.kvWidth());
+        long attention = FP32 * (2 * d + heads.heads() + 2) + matmulBytes * 2L * (heads.queryWidth() + heads.kvWidth());
         if (heads.qkNorm()) {
             // query and key before their norm, and its factor for each head
             attention +=
-                    product * (heads.queryWidth() + heads.kvWidth()) + FP32 * (long) (heads.heads() + heads.kvHeads());
+                    matmulBytes * (heads.queryWidth() + heads.kvWidth()) + FP32 * (long) (heads.heads() + heads.kvHeads());
         }
         if (spec.hasLora()) {
             // the product with each A
-            attention += (long) product
+            attention += (long) matmulBytes
                     * spec.lora().rank()
                     * spec.lora().inEveryLayer().targets().size();
         }
@@ -80,24 +80,24 @@ final class ActivationPlan {
         return dense
                 ? tokens
                         * (attention
-                                + product * 2L * w
+                                + matmulBytes * 2L * w
                                 + FP32 * (long) spec.feedForward().experts())
-                : tokens * (attention + FP32 * d + product * d) + graph();
+                : tokens * (attention + FP32 * d + matmulBytes * d) + graph();
     }
 
     /**
      * The bytes that autograd saves for a mixture: matmul operands and the intermediate results needed for backward.
      */
     private long graph() {
-        long narrowed = product == FP32 ? 0 : product * d * tokens;
+        long narrowed = matmulBytes == FP32 ? 0 : matmulBytes * d * tokens;
         boolean senet = spec.feedForward().mlp() == MlpKind.SENET;
         return narrowed
                 + switch (spec.feedForward().kind()) {
                     // gate and up projections, silu and their product, plus four hidden-size tensors per expert for its
                     // SENet gate and output
-                    case RAW -> tokens * product * (4 * w + 4 * d);
+                    case RAW -> tokens * matmulBytes * (4 * w + 4 * d);
                     case SOFTMOE_V1 ->
-                        tokens * product * (4 * w + 4 * d * spec.feedForward().experts());
+                        tokens * matmulBytes * (4 * w + 4 * d * spec.feedForward().experts());
                     case SOFTMOE_V2, SOFTMOE_V3 -> slots(senet);
                 };
     }
@@ -107,7 +107,7 @@ final class ActivationPlan {
         long q = (long) spec.feedForward().experts() * spec.feedForward().slotsPerExpert();
         long perSlot = 4L * spec.feedForward().innerSize() + (senet ? 4 : 1) * d + 3 * d;
         long unit = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V3 ? FP32 * d * tokens : 0;
-        return tokens * q * (3L * FP32) + shape.rows() * q * perSlot * product + unit;
+        return tokens * q * (3L * FP32) + shape.rows() * q * perSlot * matmulBytes + unit;
     }
 
     /**
@@ -123,9 +123,9 @@ final class ActivationPlan {
                 : 6 * w + gates;
         return tokens
                         * Math.max(
-                                FP32 * 3 * d + product * (slotted + 3 * d),
-                                FP32 * 4 * d + product * 8L * spec.attention().queryWidth())
-                + copies(3 * d * w);
+                                FP32 * 3 * d + matmulBytes * (slotted + 3 * d),
+                                FP32 * 4 * d + matmulBytes * 8L * spec.attention().queryWidth())
+                + fp32CopyBytes(3 * d * w);
     }
 
     /**
@@ -136,11 +136,11 @@ final class ActivationPlan {
         long logits = (long) chunkRows * spec.vocabSize();
         return tokens * d * FP32 * 3
                 + logits * FP32 * (shape.entropies() ? 2 : 1)
-                + (product == BF16 ? logits * BF16 : 0)
-                + copies(d * spec.vocabSize());
+                + (matmulBytes == BF16 ? logits * BF16 : 0)
+                + fp32CopyBytes(d * spec.vocabSize());
     }
 
-    private long copies(long elements) {
+    private long fp32CopyBytes(long elements) {
         return widened ? elements * FP32 : 0;
     }
 }

@@ -11,12 +11,12 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
     /** Rows of logits that exist at a time while a GPU scores a prompt; see {@code head_alternatives}. */
     private static final int SCORED_ROWS = 256;
 
-    private static final int LARGEST_FLASH_HEAD = 256;
+    private static final int MAX_FLASH_HEAD_SIZE = 256;
     private static final long MAX_SPARE_BYTES = 256L << 20;
 
     /** Whether all sequences share one bf16 pool and one attention call. Otherwise each has its own, in fp32. */
     public boolean pooled() {
-        return device == TrainSpec.Device.CUDA && mixed() && model.attention().headSize() <= LARGEST_FLASH_HEAD;
+        return device == TrainSpec.Device.CUDA && mixed() && model.attention().headSize() <= MAX_FLASH_HEAD_SIZE;
     }
 
     /** The size of the keys and values for the given number of positions, over all layers. */

@@ -36,10 +36,10 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
             int headChunkRows,
             long memory) {
         PassShape shape = PassShape.of(table.spec(), train, objective, length);
-        long weights = PassShape.computeWeights(table, train.precision()) + shape.reference(table, train);
+        long weights = PassShape.computeWeights(table, train.precision()) + shape.referenceBytes(table, train);
         long activations = Math.max(
                 new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peak(),
-                shape.answers(table.spec(), train));
+                shape.rolloutBytes(table.spec(), train));
         int element = train.reduceDtype().dtype().bytes();
         // a leaf is rounded on the device, one vector at a time
         long leaf = table.elements() * FP32 + (element < FP32 ? table.longestVector() * element : 0);

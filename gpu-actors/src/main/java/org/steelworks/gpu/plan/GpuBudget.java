@@ -50,7 +50,7 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     }
 
     /** Whether bf16-mixed could replace this precision. */
-    boolean canNarrow(TrainSpec.Precision precision) {
+    boolean canSwitchToBf16(TrainSpec.Precision precision) {
         return hasBf16() && precision == TrainSpec.Precision.FP32;
     }
 
@@ -60,13 +60,13 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
      * @param setting a setting change that makes the work fit, or null if there is none
      */
     String shortage(long needed, String setting) {
-        String has = freeBytes < totalBytes ? size(freeBytes) + " free of " + size(totalBytes) : size(totalBytes);
-        String stop = freeBytes < totalBytes && needed <= idle().usableBytes()
+        String available = freeBytes < totalBytes ? size(freeBytes) + " free of " + size(totalBytes) : size(totalBytes);
+        String stopAdvice = freeBytes < totalBytes && needed <= idle().usableBytes()
                 ? "stop the other programs on the GPU (nvidia-smi lists them), or "
                 : "";
-        String otherwise = "use a smaller model or a larger GPU" + (hasBf16() ? "" : " (this one has no bf16)");
-        return size(needed) + " of GPU memory, the GPU has " + has + ": " + stop
-                + (setting == null ? otherwise : setting);
+        String fallbackAdvice = "use a smaller model or a larger GPU" + (hasBf16() ? "" : " (this one has no bf16)");
+        return size(needed) + " of GPU memory, the GPU has " + available + ": " + stopAdvice
+                + (setting == null ? fallbackAdvice : setting);
     }
 
     /** Formats a size in GiB or MiB for messages. */

@@ -26,14 +26,14 @@ public final class InferenceFit {
         return PassShape.computeWeights(ParameterTable.of(model.base()), precision);
     }
 
-    /** The estimated peak memory with {@code caches} bytes of KV caches. */
-    public long bytes(long caches) {
-        int context = (int) Math.min(decoding.model().maxPositions(), caches / decoding.cacheBytes(1));
-        return weights + caches + decoding.workingBytes(rows, context, caches);
+    /** The estimated peak memory with {@code cacheBytes} bytes of KV caches. */
+    public long bytes(long cacheBytes) {
+        int context = (int) Math.min(decoding.model().maxPositions(), cacheBytes / decoding.cacheBytes(1));
+        return weights + cacheBytes + decoding.workingBytes(rows, context, cacheBytes);
     }
 
     /** The maximum total KV cache size, including the prefix cache, with which the model fits {@code memory}. */
-    public long cacheRoom(long memory) {
+    public long cacheBudget(long memory) {
         long low = 0;
         // the cap prevents overflow if the memory is unlimited
         long high = Math.min(memory, Long.MAX_VALUE / 4) - weights;
@@ -67,10 +67,10 @@ public final class InferenceFit {
         if (weights + decoding.cacheBytes(positions) <= gpu.freeBytes()) {
             return Optional.empty();
         }
-        long longest = cacheRoom(gpu.usableBytes()) / decoding.cacheBytes(1);
+        long maxTokens = cacheBudget(gpu.usableBytes()) / decoding.cacheBytes(1);
         String setting = remedy(gpu, positions);
-        if (setting == null && longest > 0) {
-            setting = "limit the prompt and the new tokens to " + longest + " tokens together";
+        if (setting == null && maxTokens > 0) {
+            setting = "limit the prompt and the new tokens to " + maxTokens + " tokens together";
         }
         return Optional.of("needs " + gpu.shortage(withSequence(positions), setting));
     }
@@ -81,12 +81,12 @@ public final class InferenceFit {
 
     /** Null if no setting helps. */
     private String remedy(GpuBudget gpu, int positions) {
-        if (gpu.canNarrow(decoding.precision())
+        if (gpu.canSwitchToBf16(decoding.precision())
                 && new InferenceFit(decoding.model(), TrainSpec.Precision.BF16_MIXED, rows).withSequence(positions)
                         <= gpu.freeBytes()) {
             return "use --precision bf16-mixed";
         }
-        long alone = new InferenceFit(decoding.model(), decoding.precision(), 1).withSequence(positions);
-        return alone <= gpu.freeBytes() ? "use fewer --slots" : null;
+        long singleRowBytes = new InferenceFit(decoding.model(), decoding.precision(), 1).withSequence(positions);
+        return singleRowBytes <= gpu.freeBytes() ? "use fewer --slots" : null;
     }
 }

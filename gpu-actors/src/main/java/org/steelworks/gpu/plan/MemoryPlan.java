@@ -39,12 +39,12 @@ public record MemoryPlan(
         long fragments,
         long process) {
     /** Resident memory of a worker whose model has a thousand parameters. */
-    static final long PROCESS = 270L << 20;
+    static final long PROCESS_BYTES = 270L << 20;
     /**
      * Steady-state fragmentation as a fraction of the activations. Tensors have many sizes, so a freed block rarely
      * fits the next one.
      */
-    static final double FRAGMENTS = 0.5;
+    static final double FRAGMENTATION = 0.5;
     /** The fraction of buckets that a snapshot may copy. It matches {@code RunDevice}. */
     private static final double SNAPSHOT_POOL = 0.05;
 
@@ -77,24 +77,24 @@ public record MemoryPlan(
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         // In fp32 the master weights serve as compute weights, so only the buckets that are not held need extra memory.
-        long apart = mixed ? PassShape.computeWeights(table, train.precision()) : (elements - held) * FP32;
+        long computeBytes = mixed ? PassShape.computeWeights(table, train.precision()) : (elements - held) * FP32;
         // two or more workers read a bucket's new weights from a copy in shared memory
-        apart += workers - replicas > 1 ? PassShape.computeWeights(table, train.precision()) / workers : 0;
+        computeBytes += workers - replicas > 1 ? PassShape.computeWeights(table, train.precision()) / workers : 0;
         if (shape.generated() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
             // the CPU decoder's own copy
-            apart += PassShape.computeWeights(table.base(), train.precision());
+            computeBytes += PassShape.computeWeights(table.base(), train.precision());
         }
         boolean host = train.device() == TrainSpec.Device.CPU;
         long activations = host
                 ? Math.max(
                         new ActivationPlan(table.spec(), train, shape, headChunkRows, widened).peak(),
-                        shape.answers(table.spec(), train))
+                        shape.rolloutBytes(table.spec(), train))
                 : 0;
-        int element = train.reduceDtype().dtype().bytes();
+        int elementBytes = train.reduceDtype().dtype().bytes();
         long gradients;
         if (!host) {
-            gradients = elements * element * mostRoots(train.leaves(), workers);
-        } else if (element == FP32) {
+            gradients = elements * elementBytes * maxRoots(train.leaves(), workers);
+        } else if (elementBytes == FP32) {
             gradients = elements * FP32 * (1 + partialSums(leaves));
         } else {
             gradients = elements * FP32 + hostSums(table, train, workers);
@@ -102,20 +102,20 @@ public record MemoryPlan(
         long readByOthers = replicas > 1 ? elements / workers : 0;
         return new MemoryPlan(
                 held * FP32,
-                apart,
-                gradients + readByOthers * element,
-                elements / workers * (workers - 1 + replicas - 1) * element,
-                host ? shape.reference(table, train) : 0,
+                computeBytes,
+                gradients + readByOthers * elementBytes,
+                elements / workers * (workers - 1 + replicas - 1) * elementBytes,
+                host ? shape.referenceBytes(table, train) : 0,
                 held * FP32 * 2,
                 snapshots(table),
                 activations,
-                (long) (activations * FRAGMENTS),
-                PROCESS);
+                (long) (activations * FRAGMENTATION),
+                PROCESS_BYTES);
     }
 
     /** Adjusts a GPU worker's plan for {@linkplain DevicePlan#sumsOnHost() partial sums on the host}. */
     public MemoryPlan withSumsOnHost(ParameterTable table, TrainSpec train, int workers) {
-        long roots = table.elements() * train.reduceDtype().dtype().bytes() * mostRoots(train.leaves(), workers);
+        long roots = table.elements() * train.reduceDtype().dtype().bytes() * maxRoots(train.leaves(), workers);
         return new MemoryPlan(
                 masterWeights,
                 computeWeights,
@@ -132,21 +132,21 @@ public record MemoryPlan(
     /** Peak bytes of a member's finished roots, the partial sums of its next root, and the vector that is being added. */
     private static long hostSums(ParameterTable table, TrainSpec train, int workers) {
         LeafTree tree = new LeafTree(train.leaves());
-        int most = 0;
+        int maxLive = 0;
         for (LeafRange range :
                 RankPlan.of(train.leaves(), Math.min(workers, train.leaves())).ranges()) {
             int finished = 0;
             for (LeafTree.Node root : tree.roots(range)) {
-                most = Math.max(most, finished + Math.max(1, partialSums(tree.end(root) - root.first())));
+                maxLive = Math.max(maxLive, finished + Math.max(1, partialSums(tree.end(root) - root.first())));
                 finished++;
             }
         }
         long staging = workers < train.leaves() ? table.longestVector() : 0;
-        return (table.elements() * most + staging) * train.reduceDtype().dtype().bytes();
+        return (table.elements() * maxLive + staging) * train.reduceDtype().dtype().bytes();
     }
 
     /** The maximum number of subtree roots of any member. */
-    static int mostRoots(int leaves, int workers) {
+    static int maxRoots(int leaves, int workers) {
         LeafTree tree = new LeafTree(leaves);
         return RankPlan.of(leaves, Math.min(workers, leaves)).ranges().stream()
                 .mapToInt(range -> tree.roots(range).size())

@@ -31,10 +31,10 @@ public final class MemoryRule {
             ObjectiveSpec objective,
             int headChunkRows,
             long memory) {
-        long least = Math.min(
+        long minBytes = Math.min(
                 needed(MemoryPlan.of(table, train, 1, 1, length, objective, headChunkRows, false)),
                 needed(MemoryPlan.of(table, train, train.leaves(), 1, length, objective, headChunkRows, false)));
-        return least <= memory ? Reason.NONE : ReasonCode.MEMORY_TOO_SMALL.of(gib(memory), gib(least));
+        return minBytes <= memory ? Reason.NONE : ReasonCode.MEMORY_TOO_SMALL.of(gib(memory), gib(minBytes));
     }
 
     private static String gib(long bytes) {

@@ -9,7 +9,7 @@ import org.steelworks.core.tensor.DType;
 /**
  * Estimates a run's speed by extrapolating from measured steps of scaled-down models. A step consists of the busiest
  * worker's leaves, which scale with layers and vocabulary, and an update, which scales with parameters. Use
- * {@link #waiting} to add communication time.
+ * {@link #withExtraStepTime} to add communication time.
  *
  * @param stepSeconds the duration of a step
  * @param tokensPerSecond the throughput of all workers together
@@ -32,9 +32,9 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
      * @param largeVocab the vocabulary size of the fourth
      */
     public record Shape(int sequences, int length, int smallVocab, int largeVocab) {
-        private static final int LONGEST = 512;
-        private static final int MOST_TOKENS = 1024;
-        private static final int LARGEST_VOCAB = 8192;
+        private static final int MAX_LENGTH = 512;
+        private static final int MAX_TOKENS = 1024;
+        private static final int MAX_VOCAB = 8192;
 
         /**
          * Chooses a shape that is measurable in seconds but has matmuls like the run's. A GPU gets the real micro-batch
@@ -44,10 +44,10 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
             if (train.device() == TrainSpec.Device.CUDA) {
                 return new Shape(train.microBatch(), length, Math.max(1, model.vocabSize() / 4), model.vocabSize());
             }
-            int shorter = Math.min(length, LONGEST);
-            int large = Math.min(model.vocabSize(), LARGEST_VOCAB);
+            int shorter = Math.min(length, MAX_LENGTH);
+            int large = Math.min(model.vocabSize(), MAX_VOCAB);
             return new Shape(
-                    Math.max(1, Math.min(train.microBatch(), MOST_TOKENS / shorter)),
+                    Math.max(1, Math.min(train.microBatch(), MAX_TOKENS / shorter)),
                     shorter,
                     Math.max(1, large / 4),
                     large);
@@ -57,12 +57,12 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     /**
      * The measured step times in seconds.
      *
-     * @param one the baseline: one layer, the small vocabulary and one leaf
+     * @param baseline the baseline: one layer, the small vocabulary and one leaf
      * @param twoLayers the baseline with two layers
      * @param largeVocab the baseline with the large vocabulary
      * @param twoLeaves the baseline with two leaves
      */
-    public record Times(double one, double twoLayers, double largeVocab, double twoLeaves) {}
+    public record Times(double baseline, double twoLayers, double largeVocab, double twoLeaves) {}
 
     /**
      * The size of one validation.
@@ -85,7 +85,7 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     /**
      * @param workers the number of workers
      * @param replicas the number of holders per bucket
-     * @param share the fraction of a core available to each worker thread, at most 1
+     * @param coreFraction the fraction of a core available to each worker thread, at most 1
      */
     public static PacePlan of(
             ModelSpec model,
@@ -96,53 +96,53 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
             Times times,
             int workers,
             int replicas,
-            double share,
-            Validation validated) {
-        double small = parameters(model, 1, shape.smallVocab());
+            double coreFraction,
+            Validation validationSize) {
+        double baselineParameters = parameters(model, 1, shape.smallVocab());
         // on a busy machine two leaves may be measured as faster than one
-        double leaf = Math.max(times.one() / 100, times.twoLeaves() - times.one());
-        double parameter = Math.max(0, times.one() - leaf) / small;
-        double layer =
-                rest(times.twoLayers() - times.one(), parameter * (parameters(model, 2, shape.smallVocab()) - small));
-        double vocabulary =
-                rest(times.largeVocab() - times.one(), parameter * (parameters(model, 1, shape.largeVocab()) - small));
+        double leafSeconds = Math.max(times.baseline() / 100, times.twoLeaves() - times.baseline());
+        double secondsPerParameter = Math.max(0, times.baseline() - leafSeconds) / baselineParameters;
+        double layerSeconds =
+                withoutUpdate(times.twoLayers() - times.baseline(), secondsPerParameter * (parameters(model, 2, shape.smallVocab()) - baselineParameters));
+        double vocabularySeconds =
+                withoutUpdate(times.largeVocab() - times.baseline(), secondsPerParameter * (parameters(model, 1, shape.largeVocab()) - baselineParameters));
         int difference = Math.max(1, shape.largeVocab() - shape.smallVocab());
-        double row = vocabulary / difference;
-        double base = Math.max(0, leaf - layer - row * shape.smallVocab());
+        double secondsPerVocabRow = vocabularySeconds / difference;
+        double base = Math.max(0, leafSeconds - layerSeconds - secondsPerVocabRow * shape.smallVocab());
 
         double tokens = (double) train.microBatch() * length / (shape.sequences() * (double) shape.length());
-        double products = tokens * computed.layers() * flops(model, length) / flops(model, shape.length());
-        double forward = tokens * (computed.layers() * base + computed.head() * row * model.vocabSize())
-                + products * layer * model.layers();
-        double again = products * layer * Math.min(train.recomputeLayers(), model.layers()) * FORWARD;
-        double microBatch = forward + again;
+        double layerScale = tokens * computed.layers() * flops(model, length) / flops(model, shape.length());
+        double forward = tokens * (computed.layers() * base + computed.head() * secondsPerVocabRow * model.vocabSize())
+                + layerScale * layerSeconds * model.layers();
+        double recomputeSeconds = layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD;
+        double microBatch = forward + recomputeSeconds;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         double held = (1.0 + replicas) / (2.0 * workers);
         // a worker also copies the buckets that it does not update to and from its GPU
         int bytes = DType.BF16.bytes() + train.reduceDtype().dtype().bytes();
         double copied = train.device() == TrainSpec.Device.CUDA ? (1 - held) * bytes / PCIE_BYTES_PER_SECOND : 0;
-        double update = (parameter * held + copied) * parameters(model, model.layers(), model.vocabSize());
-        double step = (leaves * train.accumulate() * microBatch + update) / share;
+        double update = (secondsPerParameter * held + copied) * parameters(model, model.layers(), model.vocabSize());
+        double step = (leaves * train.accumulate() * microBatch + update) / coreFraction;
 
-        long batches = (validated.batches() + (long) workers - 1) / workers;
-        double validation = validations(train) * batches * forward * FORWARD * validated.length() / length / share;
-        double perStep = (double) train.globalBatch() * length;
-        return new PacePlan(step, perStep / step, validation, train.steps() * step + validation);
+        long batches = (validationSize.batches() + (long) workers - 1) / workers;
+        double validation = validations(train) * batches * forward * FORWARD * validationSize.length() / length / coreFraction;
+        double tokensPerStep = (double) train.globalBatch() * length;
+        return new PacePlan(step, tokensPerStep / step, validation, train.steps() * step + validation);
     }
 
     /** Returns a plan in which each step waits the given time for the network. */
-    public PacePlan waiting(double seconds, long steps) {
+    public PacePlan withExtraStepTime(double seconds, long steps) {
         double step = stepSeconds + seconds;
         return new PacePlan(
                 step, tokensPerSecond * stepSeconds / step, validationSeconds, totalSeconds + steps * seconds);
     }
 
     /** Returns a plan in which each step adds a forward pass of a reference model. */
-    public PacePlan comparing(long steps) {
-        return waiting(stepSeconds * FORWARD, steps);
+    public PacePlan withReferencePass(long steps) {
+        return withExtraStepTime(stepSeconds * FORWARD, steps);
     }
 
-    private static double rest(double seconds, double update) {
+    private static double withoutUpdate(double seconds, double update) {
         return Math.max(0, seconds - update);
     }
 

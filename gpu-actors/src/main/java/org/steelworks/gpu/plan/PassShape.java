@@ -16,10 +16,10 @@ import org.steelworks.core.spec.TrainSpec;
  * @param tokens the tokens computed by the layers, which are fewer than rows x length if prompts are shared
  * @param logits the tokens computed by the head
  * @param entropies whether the loss uses entropies, which need a second logit-sized chunk
- * @param compares whether each worker also holds the initial weights as a reference model
+ * @param hasReference whether each worker also holds the initial weights as a reference model
  * @param generated the number of answers generated in one batch, or 0 without rollouts
  */
-record PassShape(int rows, int length, long tokens, long logits, boolean entropies, boolean compares, long generated) {
+record PassShape(int rows, int length, long tokens, long logits, boolean entropies, boolean hasReference, long generated) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
@@ -28,25 +28,25 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
      * @param length the sequence length
      */
     static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
-        boolean compares = objective != null && objective.needsStart();
+        boolean hasReference = objective != null && objective.needsStartingWeights();
         if (objective != null && objective.kind() == RunKind.GRPO) {
             ObjectiveSpec.Grpo grpo = objective.grpo();
             int rows = grpo.completions();
-            long answers = (long) rows * grpo.newTokens();
-            long tokens = model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answers;
+            long answerTokens = (long) rows * grpo.newTokens();
+            long tokens = model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answerTokens;
             long generated = (long) rows * RolloutRule.groups(model, train, grpo, train.microBatch());
-            return new PassShape(rows, length, tokens, answers, grpo.entropy() != 0, compares, generated);
+            return new PassShape(rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, generated);
         }
         // with stored reference values a pass has one pair, whose prompt may be short
         int rows = objective == null || objective.kind() != RunKind.DPO
                 ? train.microBatch()
-                : compares ? 2 * train.microBatch() : 2;
-        return new PassShape(rows, length, (long) rows * length, (long) rows * length, false, compares, 0);
+                : hasReference ? 2 * train.microBatch() : 2;
+        return new PassShape(rows, length, (long) rows * length, (long) rows * length, false, hasReference, 0);
     }
 
     /** The bytes of the reference model or LoRA's frozen base, in the compute dtype. */
-    long reference(ParameterTable table, TrainSpec train) {
-        return compares || table.spec().hasLora() ? computeWeights(table.base(), train.precision()) : 0;
+    long referenceBytes(ParameterTable table, TrainSpec train) {
+        return hasReference || table.spec().hasLora() ? computeWeights(table.base(), train.precision()) : 0;
     }
 
     /** The bytes of all weights in the compute dtype. */
@@ -60,7 +60,7 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
     }
 
     /** Bytes of the KV caches and logits of the answers that are generated together. */
-    long answers(ModelSpec model, TrainSpec train) {
+    long rolloutBytes(ModelSpec model, TrainSpec train) {
         return RolloutRule.bytes(model, train, generated, length);
     }
 }

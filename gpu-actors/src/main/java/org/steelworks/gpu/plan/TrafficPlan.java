@@ -46,20 +46,20 @@ public record TrafficPlan(long gradients, long results, long all) {
             long sum = (long) bucket.length() * train.reduceDtype().dtype().bytes();
             boolean narrowed = mixed && table.vectors().get(bucket.vector()).kind() == VectorKind.MATMUL;
             exchange.gathered(b).forEach(root -> count(gradients, machines, root.from(), primary, sum));
-            exchange.reducedTo(primary, b).forEach(to -> count(results, machines, primary, to, sum));
-            exchange.weightsTo(primary, b)
+            exchange.reducedReceivers(primary, b).forEach(to -> count(results, machines, primary, to, sum));
+            exchange.weightsReceivers(primary, b)
                     .forEach(to ->
                             count(results, machines, primary, to, narrowed ? (long) bucket.length() * BF16 : fp32));
         }
         return new TrafficPlan(
-                most(gradients),
-                most(results),
+                maxBytes(gradients),
+                maxBytes(results),
                 Arrays.stream(gradients[0]).sum() + Arrays.stream(results[0]).sum());
     }
 
     private static Generation generation(List<Bucket> buckets, int leaves, Machines machines, int replicas) {
         List<Member> members = new ArrayList<>();
-        for (int member = 0; member < machines.allMembers(); member++) {
+        for (int member = 0; member < machines.memberCount(); member++) {
             members.add(new Member(new WorkerId("m" + machines.of(member), member), 1));
         }
         HolderPlan holders = HolderPlan.of(
@@ -78,7 +78,7 @@ public record TrafficPlan(long gradients, long results, long all) {
         }
     }
 
-    private static long most(long[][] bytes) {
+    private static long maxBytes(long[][] bytes) {
         return Math.max(
                 Arrays.stream(bytes[0]).max().orElse(0),
                 Arrays.stream(bytes[1]).max().orElse(0));

@@ -46,13 +46,13 @@ public record TrainingFit(
     /**
      * The {@link #shortage}, if the run cannot fit even if the estimate is too high.
      *
-     * @param reached a length that the rows of a fine-tuning run are known to reach, or 0
+     * @param knownLength a length that the rows of a fine-tuning run are known to reach, or 0
      */
-    public Optional<String> refusal(GpuBudget gpu, int reached) {
+    public Optional<String> refusal(GpuBudget gpu, int knownLength) {
         // the head may skip the tokens of prompts
-        DevicePlan plan = objective == null ? plan(length, headChunkRows) : plan(reached, 1);
-        double least = plan.weights() + plan.gradients() + (1 - ERROR) * certainShare() * plan.activations();
-        return least > gpu.freeBytes() ? shortage(gpu) : Optional.empty();
+        DevicePlan plan = objective == null ? plan(length, headChunkRows) : plan(knownLength, 1);
+        double minBytes = plan.weights() + plan.gradients() + (1 - ERROR) * certainShare() * plan.activations();
+        return minBytes > gpu.freeBytes() ? shortage(gpu) : Optional.empty();
     }
 
     /**
@@ -73,7 +73,7 @@ public record TrainingFit(
     /** Null if no setting helps. */
     private String remedy(GpuBudget gpu) {
         TrainSpec.Precision narrowest =
-                gpu.canNarrow(train.precision()) ? TrainSpec.Precision.BF16_MIXED : train.precision();
+                gpu.canSwitchToBf16(train.precision()) ? TrainSpec.Precision.BF16_MIXED : train.precision();
         for (TrainSpec.Precision precision : List.of(train.precision(), narrowest)) {
             for (int recomputed : List.of(train.recomputeLayers(), table.spec().layers())) {
                 for (int micro = train.microBatch(); micro > 0; micro--) {

@@ -19,8 +19,8 @@ final class Bfloat16Mean implements SumArithmetic {
 
     @Override
     public void add(ByteBuffer destination, ByteBuffer x, ByteBuffer addend) {
-        GradientMean.requireEqual(destination, x);
-        GradientMean.requireEqual(destination, addend);
+        GradientMean.requireSameLength(destination, x);
+        GradientMean.requireSameLength(destination, addend);
         Bfloat16Block block = BLOCKS.get();
         for (int from = 0; from < destination.remaining(); from += Bfloat16Block.BYTES) {
             block.load(x, from);
@@ -30,10 +30,10 @@ final class Bfloat16Mean implements SumArithmetic {
     }
 
     @Override
-    public double into(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
-        GradientMean.requireEqual(destination, x);
+    public double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
+        GradientMean.requireSameLength(destination, x);
         if (addend.hasRemaining()) {
-            GradientMean.requireEqual(destination, addend);
+            GradientMean.requireSameLength(destination, addend);
         }
         Bfloat16Block block = BLOCKS.get();
         double sum = squares;
@@ -55,9 +55,9 @@ final class Bfloat16Mean implements SumArithmetic {
 
     /** Java, libtorch and CUDA give a NaN different bits, and the digest must not depend on which of them made a sum. */
     private static void unifyNaNs(ByteBuffer range) {
-        for (int at = range.position(); at < range.limit(); at += Short.BYTES) {
-            if (Float.isNaN(Bfloat16.value(range.getShort(at)))) {
-                range.putShort(at, Bfloat16.of(Float.NaN));
+        for (int offset = range.position(); offset < range.limit(); offset += Short.BYTES) {
+            if (Float.isNaN(Bfloat16.value(range.getShort(offset)))) {
+                range.putShort(offset, Bfloat16.of(Float.NaN));
             }
         }
     }

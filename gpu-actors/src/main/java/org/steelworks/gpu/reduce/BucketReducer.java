@@ -27,14 +27,14 @@ import org.steelworks.core.tensor.DType;
  */
 public final class BucketReducer implements AutoCloseable {
     /** The sum of squares and the digest of a reduced bucket. */
-    public record Reduced(double square, Digest128 digest) {}
+    public record Reduced(double sumOfSquares, Digest128 digest) {}
 
     private final LeafTree tree;
     private final RootMemory roots;
     private final ReducedMemory reduced;
-    private final SumArithmetic mean;
+    private final SumArithmetic arithmetic;
     private final int partBytes;
-    private final ReduceThreads crew;
+    private final ReduceThreads pool;
     /** Per-thread scratch buffers for partial sums. A thread's working set fits its L2 cache. */
     private final ThreadLocal<Deque<ByteBuffer>> spareSums = ThreadLocal.withInitial(ArrayDeque::new);
 
@@ -46,47 +46,47 @@ public final class BucketReducer implements AutoCloseable {
         this.tree = tree;
         this.roots = roots;
         this.reduced = reduced;
-        this.mean = roots.dtype() == DType.BF16 ? new Bfloat16Mean(tree.leaves()) : new GradientMean(tree.leaves());
+        this.arithmetic = roots.dtype() == DType.BF16 ? new Bfloat16Mean(tree.leaves()) : new GradientMean(tree.leaves());
         this.partBytes = GradientMean.PART * roots.dtype().bytes();
-        this.crew = new ReduceThreads(threads);
+        this.pool = new ReduceThreads(threads);
     }
 
     /**
      * Reduces a bucket into {@link ReducedMemory}.
      *
      * @param gathered roots that together cover all leaves
-     * @param me this member's index
+     * @param self this member's index
      * @return empty if another member's root became invalid before it was added. This member's roots of the bucket may
      *     then be corrupted.
      */
-    public Optional<Reduced> reduce(int bucket, List<ExchangePlan.Root> gathered, int me) {
-        return reading(bucket, gathered, me, values -> reduce(values, reduced.reducing(bucket)));
+    public Optional<Reduced> reduce(int bucket, List<ExchangePlan.Root> gathered, int self) {
+        return withRoots(bucket, gathered, self, values -> reduce(values, reduced.reductionBuffer(bucket)));
     }
 
     /**
-     * Sums roots of this machine's members. The result is available from {@link RootMemory#leaving}.
+     * Sums roots of this machine's members. The result is available from {@link RootMemory#outgoing}.
      *
      * @return false if another member's root became invalid before it was added
      */
-    public boolean sum(int bucket, ExchangePlan.Sum sum, int me) {
-        return reading(bucket, sum.parts(), me, values -> {
-                    ByteBuffer out = roots.summing(bucket, sum.node());
-                    crew.run(parts(out), part -> sumPart(sum.node(), values, out, part), part -> {});
+    public boolean sum(int bucket, ExchangePlan.Sum sum, int self) {
+        return withRoots(bucket, sum.parts(), self, values -> {
+                    ByteBuffer out = roots.sumBuffer(bucket, sum.node());
+                    pool.run(parts(out), part -> sumPart(sum.node(), values, out, part), part -> {});
                     return sum;
                 })
                 .isPresent();
     }
 
-    private <T> Optional<T> reading(
-            int bucket, List<ExchangePlan.Root> gathered, int me, Function<Map<LeafTree.Node, ByteBuffer>, T> work) {
+    private <T> Optional<T> withRoots(
+            int bucket, List<ExchangePlan.Root> gathered, int self, Function<Map<LeafTree.Node, ByteBuffer>, T> work) {
         Map<LeafTree.Node, ByteBuffer> values = new HashMap<>();
         List<RemoteItem.View> views = new ArrayList<>();
         try {
             for (ExchangePlan.Root root : gathered) {
                 LeafTree.Node node = root.node();
-                RemoteItem remote = root.from() == me ? null : roots.remote(bucket, node);
+                RemoteItem remote = root.from() == self ? null : roots.remote(bucket, node);
                 if (remote == null) {
-                    values.put(node, root.from() == me ? roots.own(bucket, node) : roots.inbox(bucket, node));
+                    values.put(node, root.from() == self ? roots.local(bucket, node) : roots.inbox(bucket, node));
                     continue;
                 }
                 RemoteItem.View view = remote.open();
@@ -107,12 +107,12 @@ public final class BucketReducer implements AutoCloseable {
         int parts = parts(out);
         double[] squares = new double[parts];
         DigestStream digest = new DigestStream();
-        crew.run(parts, part -> squares[part] = reducePart(values, out, part), part -> digest.put(part(out, part)));
-        double square = 0;
-        for (double one : squares) {
-            square += one;
+        pool.run(parts, part -> squares[part] = reducePart(values, out, part), part -> digest.put(part(out, part)));
+        double sumOfSquares = 0;
+        for (double partSquares : squares) {
+            sumOfSquares += partSquares;
         }
-        return new Reduced(square, digest.digest());
+        return new Reduced(sumOfSquares, digest.digest());
     }
 
     private int parts(ByteBuffer bucket) {
@@ -120,30 +120,30 @@ public final class BucketReducer implements AutoCloseable {
     }
 
     private double reducePart(Map<LeafTree.Node, ByteBuffer> values, ByteBuffer out, int part) {
-        return addPart(tree.root(), values, part, (sum, last) -> mean.into(part(out, part), sum, last, 0));
+        return addPart(tree.root(), values, part, (sum, last) -> arithmetic.meanInto(part(out, part), sum, last, 0));
     }
 
     private void sumPart(LeafTree.Node node, Map<LeafTree.Node, ByteBuffer> values, ByteBuffer out, int part) {
         addPart(node, values, part, (sum, last) -> {
-            mean.add(part(out, part), sum, last);
+            arithmetic.add(part(out, part), sum, last);
             return out;
         });
     }
 
-    /** @param end performs the last addition, of the sums of the two children of {@code node} */
+    /** @param lastAddition performs the last addition, of the sums of the two children of {@code node} */
     private <T> T addPart(
             LeafTree.Node node,
             Map<LeafTree.Node, ByteBuffer> values,
             int part,
-            BiFunction<ByteBuffer, ByteBuffer, T> end) {
+            BiFunction<ByteBuffer, ByteBuffer, T> lastAddition) {
         Map<LeafTree.Node, ByteBuffer> parts = new HashMap<>();
         values.forEach((root, value) -> parts.put(root, part(value, part)));
         Additions additions = new Additions(parts.size() - 1, spareSums.get());
         try {
             ByteBuffer sum = tree.sum(node, parts, additions::add);
-            return end.apply(sum, additions.last);
+            return lastAddition.apply(sum, additions.last);
         } finally {
-            additions.end();
+            additions.releaseAll();
         }
     }
 
@@ -154,7 +154,7 @@ public final class BucketReducer implements AutoCloseable {
 
     @Override
     public void close() {
-        crew.close();
+        pool.close();
     }
 
     /** Performs all additions of a part except the last, which is fused with the division. */
@@ -164,42 +164,42 @@ public final class BucketReducer implements AutoCloseable {
         /** Maps each live sum to its scratch buffer, by identity. */
         private final Map<ByteBuffer, ByteBuffer> sums = new IdentityHashMap<>();
 
-        private int left;
+        private int remaining;
         /** Right side of the last addition. */
-        private ByteBuffer last = GradientMean.NOTHING;
+        private ByteBuffer last = GradientMean.NO_ADDEND;
 
         Additions(int count, Deque<ByteBuffer> spare) {
-            this.left = count;
+            this.remaining = count;
             this.spare = spare;
         }
 
         ByteBuffer add(ByteBuffer value, ByteBuffer addend) {
-            left--;
-            if (left == 0) {
+            remaining--;
+            if (remaining == 0) {
                 last = addend;
                 return value;
             }
-            ByteBuffer sum = sums.containsKey(value) ? value : take(value.remaining());
-            mean.add(sum, value, addend);
-            giveBack(addend);
+            ByteBuffer sum = sums.containsKey(value) ? value : acquire(value.remaining());
+            arithmetic.add(sum, value, addend);
+            release(addend);
             return sum;
         }
 
-        private ByteBuffer take(int bytes) {
+        private ByteBuffer acquire(int bytes) {
             ByteBuffer memory = spare.isEmpty() ? AlignedBuffers.allocate(partBytes) : spare.pop();
             ByteBuffer sum = memory.slice(0, bytes).order(memory.order());
             sums.put(sum, memory);
             return sum;
         }
 
-        private void giveBack(ByteBuffer sum) {
+        private void release(ByteBuffer sum) {
             ByteBuffer memory = sums.remove(sum);
             if (memory != null) {
                 spare.push(memory);
             }
         }
 
-        void end() {
+        void releaseAll() {
             sums.values().forEach(spare::push);
         }
     }

@@ -24,20 +24,20 @@ public final class GradientMean implements SumArithmetic {
     public static final int PART = 65_536;
 
     /** An empty buffer, which means no addend. */
-    public static final ByteBuffer NOTHING = ByteBuffer.allocateDirect(0);
+    public static final ByteBuffer NO_ADDEND = ByteBuffer.allocateDirect(0);
 
     private static final int LANES = 4;
     /**
      * Identifies the summation order of squares in the fingerprint. Update it if the order changes, since all members
      * must agree.
      */
-    public static final String SQUARES = LANES + " sums of fp64 in parts of " + PART;
+    public static final String SQUARES_ORDER = LANES + " sums of fp64 in parts of " + PART;
 
     /**
      * Whether the CPU has FMA. The JVM's emulation is thousands of times slower. Both paths give the same bits, because
      * the square of an fp32 number is exact in fp64.
      */
-    private static final boolean FUSED =
+    private static final boolean HAS_FMA =
             Boolean.parseBoolean(ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
                     .getVMOption("UseFMA")
                     .getValue());
@@ -46,7 +46,7 @@ public final class GradientMean implements SumArithmetic {
     /**
      * The reciprocal of the divisor if it is exact, otherwise 0. Multiplying by it is faster and gives the same bits.
      */
-    private final float factor;
+    private final float reciprocal;
 
     /** @param divisor number of leaves */
     public GradientMean(int divisor) {
@@ -54,22 +54,22 @@ public final class GradientMean implements SumArithmetic {
             throw new UnsupportedOperationException("gradients are little-endian, but this CPU is not");
         }
         this.divisor = divisor;
-        this.factor = Integer.bitCount(divisor) == 1 ? 1f / divisor : 0;
+        this.reciprocal = Integer.bitCount(divisor) == 1 ? 1f / divisor : 0;
     }
 
     @Override
     public void add(ByteBuffer destination, ByteBuffer x, ByteBuffer addend) {
-        requireEqual(destination, x);
-        requireEqual(destination, addend);
+        requireSameLength(destination, x);
+        requireSameLength(destination, addend);
         long to = address(destination);
         long first = address(x);
         long second = address(addend);
         int elements = destination.remaining() / Float.BYTES;
         for (int i = 0; i < elements; i++) {
-            long at = (long) i * Float.BYTES;
-            UnsafeApi.putFloat(to + at, UnsafeApi.getFloat(first + at) + UnsafeApi.getFloat(second + at));
+            long offset = (long) i * Float.BYTES;
+            UnsafeApi.putFloat(to + offset, UnsafeApi.getFloat(first + offset) + UnsafeApi.getFloat(second + offset));
         }
-        keep(destination, x, addend);
+        keepReachable(destination, x, addend);
     }
 
     /**
@@ -82,11 +82,11 @@ public final class GradientMean implements SumArithmetic {
      * @return {@code squares} plus the destination's sum of squares, which is non-finite if and only if an element is
      */
     @Override
-    public double into(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
-        requireEqual(destination, x);
-        boolean alone = !addend.hasRemaining();
-        if (!alone) {
-            requireEqual(destination, addend);
+    public double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
+        requireSameLength(destination, x);
+        boolean noAddend = !addend.hasRemaining();
+        if (!noAddend) {
+            requireSameLength(destination, addend);
         }
         long to = address(destination);
         long first = address(x);
@@ -95,25 +95,25 @@ public final class GradientMean implements SumArithmetic {
         double sum = squares;
         for (int from = 0; from < bytes; from += PART * Float.BYTES) {
             int elements = Math.min(PART, (bytes - from) / Float.BYTES);
-            sum += alone
+            sum += noAddend
                     ? part(to + from, first + from, elements)
                     : part(to + from, first + from, second + from, elements);
         }
-        keep(destination, x, addend);
+        keepReachable(destination, x, addend);
         return sum;
     }
 
     /** Keeps the buffers reachable, since raw addresses do not prevent their memory from being freed. */
     @SuppressWarnings("ReachabilityFenceUsage")
-    private static void keep(ByteBuffer destination, ByteBuffer x, ByteBuffer addend) {
+    private static void keepReachable(ByteBuffer destination, ByteBuffer x, ByteBuffer addend) {
         Reference.reachabilityFence(destination);
         Reference.reachabilityFence(x);
         Reference.reachabilityFence(addend);
     }
 
-    static void requireEqual(ByteBuffer one, ByteBuffer other) {
-        if (one.remaining() != other.remaining() || !one.isDirect() || !other.isDirect()) {
-            throw new IllegalArgumentException("ranges must be direct and equally long, not " + one + " and " + other);
+    static void requireSameLength(ByteBuffer first, ByteBuffer second) {
+        if (first.remaining() != second.remaining() || !first.isDirect() || !second.isDirect()) {
+            throw new IllegalArgumentException("ranges must be direct and equally long, not " + first + " and " + second);
         }
     }
 
@@ -129,21 +129,21 @@ public final class GradientMean implements SumArithmetic {
         double s3 = 0;
         int i = 0;
         for (; i <= elements - LANES; i += LANES) {
-            long at = (long) i * Float.BYTES;
-            float v0 = quotient(UnsafeApi.getFloat(x + at) + UnsafeApi.getFloat(addend + at));
-            float v1 = quotient(UnsafeApi.getFloat(x + at + 4) + UnsafeApi.getFloat(addend + at + 4));
-            float v2 = quotient(UnsafeApi.getFloat(x + at + 8) + UnsafeApi.getFloat(addend + at + 8));
-            float v3 = quotient(UnsafeApi.getFloat(x + at + 12) + UnsafeApi.getFloat(addend + at + 12));
-            put(to + at, v0, v1, v2, v3);
+            long offset = (long) i * Float.BYTES;
+            float v0 = quotient(UnsafeApi.getFloat(x + offset) + UnsafeApi.getFloat(addend + offset));
+            float v1 = quotient(UnsafeApi.getFloat(x + offset + 4) + UnsafeApi.getFloat(addend + offset + 4));
+            float v2 = quotient(UnsafeApi.getFloat(x + offset + 8) + UnsafeApi.getFloat(addend + offset + 8));
+            float v3 = quotient(UnsafeApi.getFloat(x + offset + 12) + UnsafeApi.getFloat(addend + offset + 12));
+            put(to + offset, v0, v1, v2, v3);
             s0 = plusSquare(s0, v0);
             s1 = plusSquare(s1, v1);
             s2 = plusSquare(s2, v2);
             s3 = plusSquare(s3, v3);
         }
         for (; i < elements; i++) {
-            long at = (long) i * Float.BYTES;
-            float v = quotient(UnsafeApi.getFloat(x + at) + UnsafeApi.getFloat(addend + at));
-            UnsafeApi.putFloat(to + at, v);
+            long offset = (long) i * Float.BYTES;
+            float v = quotient(UnsafeApi.getFloat(x + offset) + UnsafeApi.getFloat(addend + offset));
+            UnsafeApi.putFloat(to + offset, v);
             s0 = plusSquare(s0, v);
         }
         return s0 + s2 + (s1 + s3);
@@ -157,21 +157,21 @@ public final class GradientMean implements SumArithmetic {
         double s3 = 0;
         int i = 0;
         for (; i <= elements - LANES; i += LANES) {
-            long at = (long) i * Float.BYTES;
-            float v0 = quotient(UnsafeApi.getFloat(x + at));
-            float v1 = quotient(UnsafeApi.getFloat(x + at + 4));
-            float v2 = quotient(UnsafeApi.getFloat(x + at + 8));
-            float v3 = quotient(UnsafeApi.getFloat(x + at + 12));
-            put(to + at, v0, v1, v2, v3);
+            long offset = (long) i * Float.BYTES;
+            float v0 = quotient(UnsafeApi.getFloat(x + offset));
+            float v1 = quotient(UnsafeApi.getFloat(x + offset + 4));
+            float v2 = quotient(UnsafeApi.getFloat(x + offset + 8));
+            float v3 = quotient(UnsafeApi.getFloat(x + offset + 12));
+            put(to + offset, v0, v1, v2, v3);
             s0 = plusSquare(s0, v0);
             s1 = plusSquare(s1, v1);
             s2 = plusSquare(s2, v2);
             s3 = plusSquare(s3, v3);
         }
         for (; i < elements; i++) {
-            long at = (long) i * Float.BYTES;
-            float v = quotient(UnsafeApi.getFloat(x + at));
-            UnsafeApi.putFloat(to + at, v);
+            long offset = (long) i * Float.BYTES;
+            float v = quotient(UnsafeApi.getFloat(x + offset));
+            UnsafeApi.putFloat(to + offset, v);
             s0 = plusSquare(s0, v);
         }
         return s0 + s2 + (s1 + s3);
@@ -185,10 +185,10 @@ public final class GradientMean implements SumArithmetic {
     }
 
     private float quotient(float sum) {
-        return factor == 0 ? sum / divisor : sum * factor;
+        return reciprocal == 0 ? sum / divisor : sum * reciprocal;
     }
 
     private static double plusSquare(double sum, double value) {
-        return FUSED ? Math.fma(value, value, sum) : sum + value * value;
+        return HAS_FMA ? Math.fma(value, value, sum) : sum + value * value;
     }
 }

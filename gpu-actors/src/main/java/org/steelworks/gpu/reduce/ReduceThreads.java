@@ -59,9 +59,9 @@ final class ReduceThreads implements AutoCloseable {
      */
     void run(int parts, IntConsumer work, IntConsumer inOrder) {
         Round round = new Round(parts, work, new AtomicInteger(), new AtomicIntegerArray(parts));
-        List<CompletableFuture<Void>> others = new ArrayList<>();
+        List<CompletableFuture<Void>> futures = new ArrayList<>();
         for (int i = 0; i < Math.min(helpers, parts - 1); i++) {
-            others.add(CompletableFuture.runAsync(round::takeAll, threads));
+            futures.add(CompletableFuture.runAsync(round::takeAll, threads));
         }
         int next = 0;
         try {
@@ -73,9 +73,9 @@ final class ReduceThreads implements AutoCloseable {
         } finally {
             // wait even after a failure, because the memory must not be released while other threads use it
             round.taken.set(parts);
-            others.forEach(other -> other.exceptionally(error -> null).join());
+            futures.forEach(future -> future.exceptionally(error -> null).join());
         }
-        others.forEach(CompletableFuture::join);
+        futures.forEach(CompletableFuture::join);
         while (next < parts) {
             inOrder.accept(next++);
         }

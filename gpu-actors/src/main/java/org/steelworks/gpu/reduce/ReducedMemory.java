@@ -30,13 +30,13 @@ public final class ReducedMemory implements AutoCloseable {
     /** The dedicated buffers, only for buckets that others read or have read from this member. */
     private final Map<Integer, ByteBuffer> shared = new HashMap<>();
     /** Views of buckets in their primaries' memory. */
-    private final Map<Integer, RemoteItem.View> elsewhere = new HashMap<>();
+    private final Map<Integer, RemoteItem.View> remoteViews = new HashMap<>();
     /** The buckets that other members read. */
     private BitSet readByOthers = new BitSet();
     /** Whether shared memory can hold all buffers that are not allocated yet, or null until checked. */
-    private Boolean room;
+    private Boolean hasCapacity;
     /** The buckets currently stored in {@link #shared}. */
-    private final BitSet sharing = new BitSet();
+    private final BitSet inSharedBuffer = new BitSet();
 
     /**
      * @param roots provides the first local root, whose memory is reused
@@ -48,42 +48,42 @@ public final class ReducedMemory implements AutoCloseable {
         this.source = source;
     }
 
-    /** @param readers buckets that other members of this machine get from this one */
-    public synchronized void enterGeneration(BitSet readers) {
-        readByOthers = (BitSet) readers.clone();
-        room = null;
+    /** @param sharedBuckets buckets that other members of this machine get from this one */
+    public synchronized void enterGeneration(BitSet sharedBuckets) {
+        readByOthers = (BitSet) sharedBuckets.clone();
+        hasCapacity = null;
     }
 
     /**
      * Returns the destination for a bucket's reduction and invalidates earlier readers of it. Null before the first
      * step.
      */
-    synchronized ByteBuffer reducing(int bucket) {
-        ByteBuffer own = roots.firstOwn(bucket);
-        if (own == null) {
+    synchronized ByteBuffer reductionBuffer(int bucket) {
+        ByteBuffer localRoot = roots.firstLocal(bucket);
+        if (localRoot == null) {
             return null;
         }
         // if others cannot map this member's roots, this bucket is also sent to them by copy
-        boolean apart = readByOthers.get(bucket) && source.shares(own);
-        sharing.set(bucket, apart);
-        if (!apart) {
-            return own;
+        boolean dedicated = readByOthers.get(bucket) && source.shares(localRoot);
+        inSharedBuffer.set(bucket, dedicated);
+        if (!dedicated) {
+            return localRoot;
         }
         ByteBuffer memory = shared.computeIfAbsent(
-                bucket, b -> room() ? source.allocate(bytesOf(b)) : AlignedBuffers.allocate(bytesOf(b)));
-        source.renew(memory);
+                bucket, b -> hasCapacity() ? source.allocate(bytesOf(b)) : AlignedBuffers.allocate(bytesOf(b)));
+        source.invalidate(memory);
         return memory.duplicate().order(memory.order());
     }
 
     /** Checks the capacity for all buffers at once, so that they do not gradually exhaust shared memory. */
-    private boolean room() {
-        if (room == null) {
-            room = source.hasRoom(readByOthers.stream()
+    private boolean hasCapacity() {
+        if (hasCapacity == null) {
+            hasCapacity = source.hasSharedCapacity(readByOthers.stream()
                     .filter(bucket -> !shared.containsKey(bucket))
                     .mapToLong(this::bytesOf)
                     .sum());
         }
-        return room;
+        return hasCapacity;
     }
 
     private long bytesOf(int bucket) {
@@ -91,9 +91,9 @@ public final class ReducedMemory implements AutoCloseable {
     }
 
     /** Returns the receive buffer for a bucket from its primary, or null before this worker's first step. */
-    public synchronized ByteBuffer arriving(int bucket) {
+    public synchronized ByteBuffer receiveBuffer(int bucket) {
         forget(bucket);
-        return reducing(bucket);
+        return reductionBuffer(bucket);
     }
 
     /**
@@ -101,7 +101,7 @@ public final class ReducedMemory implements AutoCloseable {
      *
      * @return whether the bucket is still valid
      */
-    public synchronized boolean keep(int bucket, RemoteItem item) {
+    public synchronized boolean attachRemote(int bucket, RemoteItem item) {
         RemoteItem.View view = item.open();
         if (view == null) {
             return false;
@@ -111,25 +111,25 @@ public final class ReducedMemory implements AutoCloseable {
             return false;
         }
         forget(bucket);
-        elsewhere.put(bucket, view);
+        remoteViews.put(bucket, view);
         return true;
     }
 
     private void forget(int bucket) {
-        sharing.clear(bucket);
-        RemoteItem.View before = elsewhere.remove(bucket);
-        if (before != null) {
-            before.close();
+        inSharedBuffer.clear(bucket);
+        RemoteItem.View previous = remoteViews.remove(bucket);
+        if (previous != null) {
+            previous.close();
         }
     }
 
     /** Returns a view of a reduced bucket, which the caller must not modify. */
     public synchronized ByteBuffer bytes(int bucket) {
-        RemoteItem.View remote = elsewhere.get(bucket);
+        RemoteItem.View remote = remoteViews.get(bucket);
         if (remote != null) {
             return remote.bytes();
         }
-        ByteBuffer memory = sharing.get(bucket) ? shared.get(bucket) : roots.firstOwn(bucket);
+        ByteBuffer memory = inSharedBuffer.get(bucket) ? shared.get(bucket) : roots.firstLocal(bucket);
         return memory.duplicate().order(memory.order());
     }
 
@@ -138,15 +138,15 @@ public final class ReducedMemory implements AutoCloseable {
      * this member.
      */
     public synchronized boolean intact(int bucket) {
-        RemoteItem.View remote = elsewhere.get(bucket);
+        RemoteItem.View remote = remoteViews.get(bucket);
         return remote == null || remote.intact();
     }
 
     /** Releases all reduced buckets after they were applied or abandoned. Device thread only. */
     public synchronized void drop() {
-        elsewhere.values().forEach(RemoteItem.View::close);
-        elsewhere.clear();
-        sharing.clear();
+        remoteViews.values().forEach(RemoteItem.View::close);
+        remoteViews.clear();
+        inSharedBuffer.clear();
         shared.keySet().removeIf(bucket -> !readByOthers.get(bucket));
     }
 

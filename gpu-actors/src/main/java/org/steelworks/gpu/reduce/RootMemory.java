@@ -33,7 +33,7 @@ public final class RootMemory {
     private final BucketPlan buckets;
     private final DType dtype;
     private final BufferSource source;
-    private final Map<LeafTree.Node, FlatVectors> own = new ConcurrentHashMap<>();
+    private final Map<LeafTree.Node, FlatVectors> local = new ConcurrentHashMap<>();
     private final Map<Place, ByteBuffer> inbox = new HashMap<>();
     private final Map<Place, RemoteItem> remote = new HashMap<>();
     /** The roots that this member summed for its machine. */
@@ -67,55 +67,55 @@ public final class RootMemory {
     }
 
     /** Stores a local root. */
-    public void keepOwn(LeafTree.Node node, FlatVectors gradient) {
-        if (own.isEmpty()) {
+    public void putLocal(LeafTree.Node node, FlatVectors gradient) {
+        if (local.isEmpty()) {
             first = gradient;
         }
-        own.put(node, gradient);
+        local.put(node, gradient);
         // drop stale sums of this node from an older generation, which may have finished after this one began
         synchronized (this) {
-            sums.keySet().removeIf(place -> place.node.equals(node));
+            sums.keySet().removeIf(key -> key.node.equals(node));
         }
     }
 
     /** Drops the local roots before their memory is overwritten. */
-    public void dropOwn() {
-        renewOwn();
-        own.clear();
+    public void dropLocal() {
+        renewLocal();
+        local.clear();
     }
 
-    private void renewOwn() {
-        own.values().forEach(root -> root.buffers().forEach(source::renew));
+    private void renewLocal() {
+        local.values().forEach(root -> root.buffers().forEach(source::invalidate));
     }
 
     /**
-     * Returns a bucket of the first local root, or null if there never was one. After {@link #dropOwn}, it uses the old
+     * Returns a bucket of the first local root, or null if there never was one. After {@link #dropLocal}, it uses the old
      * root until a new one is stored.
      */
-    ByteBuffer firstOwn(int bucket) {
+    ByteBuffer firstLocal(int bucket) {
         FlatVectors memory = first;
         return memory == null ? null : memory.bytes(buckets.bucket(bucket));
     }
 
     /** Returns a view of a bucket of a local root. */
-    public ByteBuffer own(int bucket, LeafTree.Node node) {
-        return own.get(node).bytes(buckets.bucket(bucket));
+    public ByteBuffer local(int bucket, LeafTree.Node node) {
+        return local.get(node).bytes(buckets.bucket(bucket));
     }
 
     /** Returns a view of an outgoing root's bucket: the per-machine sum if there is one, otherwise the local root. */
-    public ByteBuffer leaving(int bucket, LeafTree.Node node) {
+    public ByteBuffer outgoing(int bucket, LeafTree.Node node) {
         ByteBuffer sum;
         synchronized (this) {
             sum = sums.get(new Place(bucket, node));
         }
-        return sum == null ? own(bucket, node) : view(sum);
+        return sum == null ? local(bucket, node) : view(sum);
     }
 
     /**
      * Returns the buffer for a root that is summed here. It may be reused once the step is decided, since it has been
      * delivered by then.
      */
-    synchronized ByteBuffer summing(int bucket, LeafTree.Node node) {
+    synchronized ByteBuffer sumBuffer(int bucket, LeafTree.Node node) {
         return view(sums.computeIfAbsent(new Place(bucket, node), this::allocate));
     }
 
@@ -123,12 +123,12 @@ public final class RootMemory {
         return memory.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    private ByteBuffer allocate(Place place) {
-        return AlignedBuffers.allocate(bytesOf(place.bucket));
+    private ByteBuffer allocate(Place key) {
+        return AlignedBuffers.allocate(bytesOf(key.bucket));
     }
 
     /** Stores a reference to a remote root instead of a copy. */
-    public synchronized void keepRemote(int bucket, LeafTree.Node node, RemoteItem root) {
+    public synchronized void putRemote(int bucket, LeafTree.Node node, RemoteItem root) {
         remote.put(new Place(bucket, node), root);
     }
 
@@ -138,15 +138,15 @@ public final class RootMemory {
     }
 
     /** Returns the receive buffer for a root. */
-    public synchronized ByteBuffer arriving(int bucket, LeafTree.Node node) {
+    public synchronized ByteBuffer receiveBuffer(int bucket, LeafTree.Node node) {
         remote.remove(new Place(bucket, node));
         return inbox(bucket, node);
     }
 
     /** Removes and returns the receive buffers of buckets that this member no longer sums. */
-    public synchronized List<ByteBuffer> retainInbox(IntPredicate addsUp) {
+    public synchronized List<ByteBuffer> retainInbox(IntPredicate sumsBucket) {
         List<Place> unused = inbox.keySet().stream()
-                .filter(place -> !addsUp.test(place.bucket))
+                .filter(key -> !sumsBucket.test(key.bucket))
                 .toList();
         return unused.stream().map(inbox::remove).toList();
     }
@@ -163,12 +163,12 @@ public final class RootMemory {
      * @param nodes the roots of all members of the new generation
      */
     public synchronized void enterGeneration(Set<LeafTree.Node> nodes) {
-        renewOwn();
+        renewLocal();
         inbox.keySet()
                 .retainAll(inbox.keySet().stream()
-                        .filter(place -> nodes.contains(place.node))
+                        .filter(key -> nodes.contains(key.node))
                         .collect(Collectors.toSet()));
-        remote.keySet().removeIf(place -> !nodes.contains(place.node));
+        remote.keySet().removeIf(key -> !nodes.contains(key.node));
         sums.clear();
     }
 }

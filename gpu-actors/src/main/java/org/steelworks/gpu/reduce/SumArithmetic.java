@@ -17,5 +17,5 @@ interface SumArithmetic {
      * @param addend the second operand, or an empty buffer for none
      * @return {@code squares} plus the destination's sum of squares, which is non-finite if and only if an element is
      */
-    double into(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares);
+    double meanInto(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares);
 }

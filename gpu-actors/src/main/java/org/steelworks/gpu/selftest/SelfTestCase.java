@@ -71,12 +71,12 @@ public record SelfTestCase(
     }
 
     /** Adapts a case from {@link #ofRun} to the run's arithmetic version. */
-    public SelfTestCase with(Arithmetic ofRun) {
+    public SelfTestCase with(Arithmetic runArithmetic) {
         Set<Pass> all = EnumSet.copyOf(passes);
-        if (passes.contains(Pass.WEIGHTED) && ofRun.sharesPrompts()) {
+        if (passes.contains(Pass.WEIGHTED) && runArithmetic.sharesPrompts()) {
             all.add(Pass.GROUPS);
         }
-        return new SelfTestCase(name, table, precision, all, ofRun);
+        return new SelfTestCase(name, table, precision, all, runArithmetic);
     }
 
     private static ModelSpec shrunk(ModelSpec model) {

@@ -112,30 +112,30 @@ final class SelfTestPasses {
     /** Two micro-batches are accumulated, and a second leaf is added. */
     private void text() {
         CausalLmLoss loss = new CausalLmLoss(0, TrainSpec.Loss.Normalize.MICRO_BATCH, 1e-4, 0.1, 0.9);
-        MicroBatch whole = blocks(LENGTH);
-        MicroBatch brief = blocks(PROMPT);
-        try (DeviceVectors leaf = usedGradient();
-                DeviceVectors other = usedGradient()) {
-            train(brief, loss, new GradientTarget(leaf, false, 0.1));
-            train(whole, loss, new GradientTarget(leaf, true, 1));
-            train(brief, loss, new GradientTarget(other, false, 0.1));
+        MicroBatch longBatch = blocks(LENGTH);
+        MicroBatch shortBatch = blocks(PROMPT);
+        try (DeviceVectors leaf = dirtyGradient();
+                DeviceVectors other = dirtyGradient()) {
+            train(shortBatch, loss, new GradientTarget(leaf, false, 0.1));
+            train(longBatch, loss, new GradientTarget(leaf, true, 1));
+            train(shortBatch, loss, new GradientTarget(other, false, 0.1));
             for (int section = 0; section < decoder.table().sections(); section++) {
                 leaf.add(other, section);
             }
-            keep(leaf);
+            addResult(leaf);
         }
-        keep("loss", (float) decoder.loss(brief, weights, loss, () -> false).value());
+        addResult("loss", (float) decoder.loss(shortBatch, weights, loss, () -> false).value());
     }
 
     private void examples() {
-        try (DeviceVectors sums = usedGradient()) {
-            train(packedRows(), CausalLmLoss.plain(MicroBatch.NOT_LEARNT), new GradientTarget(sums, false, 1));
-            keep(sums);
+        try (DeviceVectors sums = dirtyGradient()) {
+            train(packedRows(), CausalLmLoss.plain(MicroBatch.IGNORE_INDEX), new GradientTarget(sums, false, 1));
+            addResult(sums);
         }
     }
 
     /** Holds old values, as a gradient does after a run's first step. A pass that does not overwrite them fails. */
-    private DeviceVectors usedGradient() {
+    private DeviceVectors dirtyGradient() {
         FlatVectors old = FlatVectors.zeros(decoder.table());
         for (ByteBuffer vector : old.buffers()) {
             while (vector.hasRemaining()) {
@@ -148,31 +148,31 @@ final class SelfTestPasses {
     private void train(MicroBatch batch, CausalLmLoss loss, GradientTarget target) {
         double value = decoder.forwardBackward(batch, weights, loss, target, 0, SectionListener.NONE, () -> false)
                 .value();
-        keep("loss", (float) value);
+        addResult("loss", (float) value);
     }
 
     private void weighted(MicroBatch rows) {
         TokenObjective objective = new TokenObjective() {
             @Override
-            public Weighed weigh(Seen seen) {
-                float[] given = new float[seen.learnt().length];
-                for (int i = 0; i < given.length; i++) {
-                    given[i] = seen.learnt()[i] ? random.nextFloat() : 0;
+            public Weighed evaluate(Seen scores) {
+                float[] tokenWeights = new float[scores.unmasked().length];
+                for (int i = 0; i < tokenWeights.length; i++) {
+                    tokenWeights[i] = scores.unmasked()[i] ? random.nextFloat() : 0;
                 }
-                keep("log-probabilities", times(seen.logProbs(), given));
-                keep("entropies", times(seen.entropies(), given));
-                return new Weighed(0, 1, given, given, new double[0]);
+                addResult("log-probabilities", times(scores.logProbs(), tokenWeights));
+                addResult("entropies", times(scores.entropies(), tokenWeights));
+                return new Weighed(0, 1, tokenWeights, tokenWeights, new double[0]);
             }
 
             @Override
-            public boolean wantsEntropy() {
+            public boolean needsEntropy() {
                 return true;
             }
         };
-        try (DeviceVectors sums = usedGradient()) {
+        try (DeviceVectors sums = dirtyGradient()) {
             GradientTarget target = new GradientTarget(sums, false, 1);
             decoder.forwardBackward(rows, weights, objective, target, 0, SectionListener.NONE, () -> false);
-            keep(sums);
+            addResult(sums);
         }
     }
 
@@ -188,14 +188,14 @@ final class SelfTestPasses {
     /** Prefills two prompts with a shared prefix, then decodes one token for each in a batch with an idle row. */
     private void generation() {
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCABULARY);
-        try (KvCache one = decoder.cache(2 * PROMPT);
+        try (KvCache first = decoder.cache(2 * PROMPT);
                 KvCache other = decoder.cache(2 * PROMPT)) {
-            decoder.read(tokens(PROMPT), weights, one, () -> false).close();
-            decoder.copy(one, other, PROMPT / 2);
+            decoder.read(tokens(PROMPT), weights, first, () -> false).close();
+            decoder.copy(first, other, PROMPT / 2);
             decoder.read(tokens(PROMPT), weights, other, () -> false).close();
-            decoder.step(tokens(2), weights, List.of(one, other), 3, logits, () -> false);
+            decoder.step(tokens(2), weights, List.of(first, other), 3, logits, () -> false);
         }
-        keep("logits", logits.asFloatBuffer().limit(2 * VOCABULARY));
+        addResult("logits", logits.asFloatBuffer().limit(2 * VOCABULARY));
     }
 
     /**
@@ -233,14 +233,14 @@ final class SelfTestPasses {
     private void scoring() {
         ByteBuffer logProbs = AlignedBuffers.allocate(DType.F32, (long) ROWS * PROMPT);
         decoder.logProbs(blocks(PROMPT), weights, logProbs, () -> false);
-        keep("log-probabilities", logProbs.asFloatBuffer());
+        addResult("log-probabilities", logProbs.asFloatBuffer());
         int[] prompt = tokens(PROMPT);
         try (KvCache cache = decoder.cache(PROMPT);
                 DeviceTensor before = decoder.beforeFirst();
                 DeviceTensor h = decoder.read(prompt, weights, cache, () -> false)) {
             for (float[] row : decoder.alternatives(before, h, prompt, weights, 2)) {
                 // without the alternatives' ids, whose order depends on rounding
-                keep("alternatives", Arrays.copyOf(row, 3));
+                addResult("alternatives", Arrays.copyOf(row, 3));
             }
         }
     }
@@ -263,8 +263,8 @@ final class SelfTestPasses {
             rows[i] = i >= LENGTH + 3 * PROMPT
                     ? MarkedToken.padding(0)
                     : begins
-                            ? MarkedToken.beginning(rows[i])
-                            : i % 5 == 0 ? MarkedToken.read(rows[i]) : MarkedToken.learnt(rows[i]);
+                            ? MarkedToken.withExampleStart(rows[i])
+                            : i % 5 == 0 ? MarkedToken.read(rows[i]) : MarkedToken.target(rows[i]);
         }
         return MicroBatch.ofRows(rows, ROWS);
     }
@@ -279,7 +279,7 @@ final class SelfTestPasses {
             int[] prompt = tokens(prompts[pair]);
             for (int row = 2 * pair; row < 2 * pair + 2; row++) {
                 int[] answer = Arrays.stream(tokens(answers[row]))
-                        .map(MarkedToken::learnt)
+                        .map(MarkedToken::target)
                         .toArray();
                 System.arraycopy(prompt, 0, rows, row * LENGTH, prompt.length);
                 System.arraycopy(answer, 0, rows, row * LENGTH + prompt.length, answer.length);
@@ -288,7 +288,7 @@ final class SelfTestPasses {
         return MicroBatch.ofRows(rows, answers.length).inGroups(2);
     }
 
-    private void keep(DeviceVectors gradient) {
+    private void addResult(DeviceVectors gradient) {
         FlatVectors host = FlatVectors.zeros(decoder.table());
         for (int section = 0; section < decoder.table().sections(); section++) {
             gradient.store(section, host);
@@ -298,18 +298,18 @@ final class SelfTestPasses {
             if (piece.length() < FEW_ELEMENTS || name.equals(FINAL_GAIN)) {
                 name = FINAL_GAIN + " and smaller parameters";
             }
-            keep("gradient of " + name, host.bytes(piece).asFloatBuffer());
+            addResult("gradient of " + name, host.bytes(piece).asFloatBuffer());
         }
     }
 
-    private void keep(String name, FloatBuffer buffer) {
+    private void addResult(String name, FloatBuffer buffer) {
         float[] values = new float[buffer.remaining()];
         buffer.get(values);
-        keep(name, values);
+        addResult(name, values);
     }
 
     /** Appends to the values of that name. */
-    private void keep(String name, float... values) {
+    private void addResult(String name, float... values) {
         results.merge(pass + ": " + name, values, (first, more) -> {
             float[] all = Arrays.copyOf(first, first.length + more.length);
             System.arraycopy(more, 0, all, first.length, more.length);

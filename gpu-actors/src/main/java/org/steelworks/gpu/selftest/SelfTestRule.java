@@ -62,14 +62,14 @@ public final class SelfTestRule {
                     .or(() -> excess("the norm of \"" + norm.result + '"', norm.size, NORM_TOLERANCE));
         }
 
-        private static Optional<String> excess(String subject, double found, double allowed) {
-            return found <= allowed
+        private static Optional<String> excess(String subject, double actual, double allowed) {
+            return actual <= allowed
                     ? Optional.empty()
                     : Optional.of(String.format(
                             Locale.ROOT,
                             "%s differs from the CPU's by %.1f %%, and at most %.1f %% is allowed",
                             subject,
-                            100 * found,
+                            100 * actual,
                             100 * allowed));
         }
     }
@@ -83,7 +83,7 @@ public final class SelfTestRule {
             Map<String, float[]> cpu,
             TrainSpec.Precision precision) {
         Deviation distance = largest(first, cpu, SelfTestRule::distance);
-        Deviation norm = largest(first, cpu, (found, expected) -> Math.abs(norm(found) - norm(expected)));
+        Deviation norm = largest(first, cpu, (actual, expected) -> Math.abs(norm(actual) - norm(expected)));
         Digest128 digest = digest(first);
         double tolerance = precision == TrainSpec.Precision.FP32 ? FP32_TOLERANCE : BF16_TOLERANCE;
         boolean independent = Arrays.equals(first.get(ALONE), first.get(AMONG_OTHERS));
@@ -105,10 +105,10 @@ public final class SelfTestRule {
         return largest;
     }
 
-    private static double distance(float[] found, float[] expected) {
+    private static double distance(float[] actual, float[] expected) {
         double squares = 0;
         for (int i = 0; i < expected.length; i++) {
-            squares += Math.pow((double) found[i] - expected[i], 2);
+            squares += Math.pow((double) actual[i] - expected[i], 2);
         }
         return Math.sqrt(squares);
     }

@@ -73,7 +73,7 @@ public final class TrainingRate {
         Arithmetic pretraining = Arithmetic.NEWEST.forRun(weights.table().spec(), null);
         try (SteelDecoder decoder = new SteelDecoder(library, weights.table(), precision, pretraining);
                 DeviceVectors bound = decoder.mirror(weights);
-                DeviceVectors sums = decoder.gradientAlone()) {
+                DeviceVectors sums = decoder.deviceOnlyGradient()) {
             // Each pass waits for its loss, so the time between two losses is one whole pass. The first one warms up.
             long[] lossNs = new long[TIMED_PASSES + 2];
             for (int pass = 0; pass < lossNs.length; pass++) {

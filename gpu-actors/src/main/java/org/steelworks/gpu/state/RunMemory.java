@@ -26,8 +26,8 @@ public final class RunMemory {
     private final BucketPlan buckets;
     private final FlatVectors compute;
     private final ByteBuffer[] masters;
-    private final ByteBuffer[] moments;
-    private final ByteBuffer[] squares;
+    private final ByteBuffer[] firstMoments;
+    private final ByteBuffer[] secondMoments;
 
     public RunMemory(ParameterTable table, TrainSpec.Precision precision) {
         this.table = table;
@@ -35,8 +35,8 @@ public final class RunMemory {
         boolean mixed = precision == TrainSpec.Precision.BF16_MIXED;
         this.compute = FlatVectors.zeros(table, mixed ? DType.BF16 : DType.F32);
         this.masters = new ByteBuffer[buckets.size()];
-        this.moments = new ByteBuffer[buckets.size()];
-        this.squares = new ByteBuffer[buckets.size()];
+        this.firstMoments = new ByteBuffer[buckets.size()];
+        this.secondMoments = new ByteBuffer[buckets.size()];
     }
 
     public ParameterTable table() {
@@ -58,23 +58,23 @@ public final class RunMemory {
     }
 
     /** Whether a bucket's compute weights are a bf16 copy of its master weights. */
-    public boolean narrowed(int bucket) {
+    public boolean hasBf16Copy(int bucket) {
         return compute.dtype(buckets.bucket(bucket).vector()) == DType.BF16;
     }
 
     /** A view of a bucket's fp32 master weights. */
     public ByteBuffer weight(int bucket) {
-        return narrowed(bucket) ? view(masters, bucket) : computeWeight(bucket);
+        return hasBf16Copy(bucket) ? view(masters, bucket) : computeWeight(bucket);
     }
 
     /** A view of a bucket's first moment. */
-    public ByteBuffer moment(int bucket) {
-        return view(moments, bucket);
+    public ByteBuffer firstMoment(int bucket) {
+        return view(firstMoments, bucket);
     }
 
     /** A view of a bucket's second moment. */
-    public ByteBuffer square(int bucket) {
-        return view(squares, bucket);
+    public ByteBuffer secondMoment(int bucket) {
+        return view(secondMoments, bucket);
     }
 
     /**
@@ -82,7 +82,7 @@ public final class RunMemory {
      */
     public synchronized List<ByteBuffer> retain(BitSet held) {
         List<ByteBuffer> unused = new ArrayList<>();
-        for (ByteBuffer[] part : List.of(masters, moments, squares)) {
+        for (ByteBuffer[] part : List.of(masters, firstMoments, secondMoments)) {
             for (int bucket = held.nextClearBit(0); bucket < part.length; bucket = held.nextClearBit(bucket + 1)) {
                 if (part[bucket] != null) {
                     unused.add(part[bucket]);
@@ -93,11 +93,11 @@ public final class RunMemory {
         return unused;
     }
 
-    private synchronized ByteBuffer view(ByteBuffer[] all, int bucket) {
-        if (all[bucket] == null) {
+    private synchronized ByteBuffer view(ByteBuffer[] buffers, int bucket) {
+        if (buffers[bucket] == null) {
             Bucket range = buckets.bucket(bucket);
-            all[bucket] = AlignedBuffers.allocate(DType.F32, range.length());
+            buffers[bucket] = AlignedBuffers.allocate(DType.F32, range.length());
         }
-        return all[bucket].duplicate().order(ByteOrder.LITTLE_ENDIAN);
+        return buffers[bucket].duplicate().order(ByteOrder.LITTLE_ENDIAN);
     }
 }

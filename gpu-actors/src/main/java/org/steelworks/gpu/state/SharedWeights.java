@@ -32,7 +32,7 @@ public final class SharedWeights {
                 .filter(bucket -> !copies.containsKey(bucket))
                 .mapToLong(bucket -> memory.computeWeight(bucket).remaining())
                 .sum();
-        shared = missing == 0 || source.hasRoom(missing) ? (BitSet) buckets.clone() : new BitSet();
+        shared = missing == 0 || source.hasSharedCapacity(missing) ? (BitSet) buckets.clone() : new BitSet();
     }
 
     /** The bytes to send to a worker of this machine. The bucket's compute weights must be those of {@code step}. */
@@ -44,7 +44,7 @@ public final class SharedWeights {
         Copy copy = copies.get(bucket);
         if (copy == null || copy.step != step) {
             ByteBuffer bytes = copy == null ? source.allocate(weights.remaining()) : copy.bytes;
-            source.renew(bytes);
+            source.invalidate(bytes);
             bytes.put(0, weights, weights.position(), weights.remaining());
             copy = new Copy(bytes, step);
             copies.put(bucket, copy);

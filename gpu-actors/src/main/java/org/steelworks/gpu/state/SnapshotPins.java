@@ -36,15 +36,15 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     private long waits;
     private volatile boolean waiting;
 
-    /** @param share the pool size as a fraction of the state, such as 0.05. The pool holds at least one bucket. */
-    public SnapshotPins(RunMemory memory, double share) {
+    /** @param poolFraction the pool size as a fraction of the state, such as 0.05. The pool holds at least one bucket. */
+    public SnapshotPins(RunMemory memory, double poolFraction) {
         this.memory = memory;
         int largest = memory.buckets().buckets().stream()
                 .mapToInt(Bucket::length)
                 .max()
                 .orElse(1);
         this.bucketBytes = largest * Float.BYTES;
-        this.poolBuckets = Math.max(1, (int) (memory.buckets().size() * share));
+        this.poolBuckets = Math.max(1, (int) (memory.buckets().size() * poolFraction));
     }
 
     /** Pins the current state of the buckets. The previous snapshot must have been released. */
@@ -65,7 +65,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     public synchronized void beforeUpdate(int bucket) throws InterruptedException {
         Pin pin = pins.get(bucket);
         while (pin != null && !abandoned && pin.stage != Stage.COPIED) {
-            if (pin.stage == Stage.LIVE && take(pin, bucket)) {
+            if (pin.stage == Stage.LIVE && tryCopy(pin, bucket)) {
                 return;
             }
             waits++;
@@ -79,7 +79,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         }
     }
 
-    private boolean take(Pin pin, int bucket) {
+    private boolean tryCopy(Pin pin, int bucket) {
         ByteBuffer copy = free.poll();
         if (copy == null) {
             if (allocated == poolBuckets) {
@@ -91,15 +91,15 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         int bytes = memory.weight(bucket).remaining();
         copy.clear();
         copy.put(0, memory.weight(bucket), 0, bytes);
-        copy.put(bytes, memory.moment(bucket), 0, bytes);
-        copy.put(2 * bytes, memory.square(bucket), 0, bytes);
+        copy.put(bytes, memory.firstMoment(bucket), 0, bytes);
+        copy.put(2 * bytes, memory.secondMoment(bucket), 0, bytes);
         pin.copy = copy;
         pin.stage = Stage.COPIED;
         return true;
     }
 
     /** Call this before replacing a bucket's state. Fails the snapshot if it still needs the bucket. */
-    public synchronized void replacing(int bucket) {
+    public synchronized void beforeReplace(int bucket) {
         if (pins.containsKey(bucket)) {
             abandon();
         }
@@ -135,24 +135,24 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     }
 
     @Override
-    public void lend(Bucket bucket, SnapshotSink.Use use) throws IOException {
+    public void lend(Bucket bucket, SnapshotSink.Use consumer) throws IOException {
         Pin pin;
         synchronized (this) {
             pin = pins.get(bucket.ordinal());
-            requireKept(pin, bucket);
+            requirePinned(pin, bucket);
             if (pin.stage == Stage.LIVE) {
                 pin.stage = Stage.LENT;
             }
         }
         if (pin.stage == Stage.COPIED) {
             int bytes = bucket.length() * Float.BYTES;
-            use.with(part(pin.copy, 0, bytes), part(pin.copy, 1, bytes), part(pin.copy, 2, bytes));
+            consumer.with(part(pin.copy, 0, bytes), part(pin.copy, 1, bytes), part(pin.copy, 2, bytes));
         } else {
             int ordinal = bucket.ordinal();
-            use.with(memory.weight(ordinal), memory.moment(ordinal), memory.square(ordinal));
+            consumer.with(memory.weight(ordinal), memory.firstMoment(ordinal), memory.secondMoment(ordinal));
         }
         synchronized (this) {
-            requireKept(pin, bucket);
+            requirePinned(pin, bucket);
             pins.remove(bucket.ordinal());
             if (pin.copy != null) {
                 free.add(pin.copy);
@@ -161,7 +161,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         }
     }
 
-    private void requireKept(Pin pin, Bucket bucket) throws IOException {
+    private void requirePinned(Pin pin, Bucket bucket) throws IOException {
         if (pin == null || abandoned) {
             throw new IOException("bucket " + bucket.ordinal() + " changed before its snapshot was written: the disk"
                     + " stalled, or the run changed to another state");

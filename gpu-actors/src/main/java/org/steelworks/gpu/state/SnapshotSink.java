@@ -10,12 +10,12 @@ import org.steelworks.core.bucket.SavedBucket;
 public interface SnapshotSink {
     /** Provides a bucket's state and keeps it pinned during the callback. */
     interface Lender {
-        void lend(Bucket bucket, Use use) throws IOException;
+        void lend(Bucket bucket, Use consumer) throws IOException;
     }
 
     /** A callback that reads a pinned bucket. */
     interface Use {
-        void with(ByteBuffer weights, ByteBuffer moment, ByteBuffer square) throws IOException;
+        void with(ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment) throws IOException;
     }
 
     /** A written checkpoint file and its buckets. */

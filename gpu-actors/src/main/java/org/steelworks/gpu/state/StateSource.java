@@ -13,17 +13,17 @@ public interface StateSource {
      * Reads and verifies a bucket's weights, and optionally its moments, at the base's step.
      *
      * @param weights fp32, {@code 4 * bucket.length()} bytes from position 0
-     * @param moment the first moment, or null to read only weights
-     * @param square the second moment, which is null if {@code moment} is
+     * @param firstMoment the first moment, or null to read only weights
+     * @param secondMoment the second moment, which is null if {@code firstMoment} is
      * @throws IOException if the base is unreadable or corrupt
      */
-    void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square) throws IOException;
+    void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment) throws IOException;
 
     /**
      * Returns an id for the run's initial weights that is unique on this machine, or empty if there is none. It
      * consists of letters, digits and hyphens.
      */
-    default String beginning() throws IOException {
+    default String initialWeightsId() throws IOException {
         return "";
     }
 

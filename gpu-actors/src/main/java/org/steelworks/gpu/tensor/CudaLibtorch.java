@@ -16,7 +16,7 @@ final class CudaLibtorch {
     static void prepare(Engine engine) {
         Path folder = Path.of(LibUtils.getLibtorchPath());
         if (!Files.exists(folder.resolve("libtorch_cuda.so"))) {
-            GpuSetup setup = GpuSetup.here();
+            GpuSetup setup = GpuSetup.detect();
             String cpuOnly = "libtorch " + engine.getVersion() + " in this process is a CPU-only build";
             throw new DeviceMissingException("device cuda: "
                     + switch (setup.state()) {
@@ -29,7 +29,7 @@ final class CudaLibtorch {
         }
         if (!engine.hasCapability(StandardCapabilities.CUDA) || engine.getGpuCount() == 0) {
             throw new DeviceMissingException(CudaDriver.unavailable()
-                    .map(why -> "device cuda: this process sees no NVIDIA device; " + why + ". CUDA_VISIBLE_DEVICES is "
+                    .map(reason -> "device cuda: this process sees no NVIDIA device; " + reason + ". CUDA_VISIBLE_DEVICES is "
                             + System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "not set")
                             + ", and nvidia-smi should list that device. Otherwise use device cpu")
                     .orElse("device cuda: the driver has a GPU, but libtorch cannot use it. Check that the driver"

@@ -20,9 +20,9 @@ public record DeviceFault(String text) {
     /** The fault that caused a failure, if there is one. */
     public static Optional<DeviceFault> of(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            Matcher found = MESSAGE.matcher(String.valueOf(cause.getMessage()));
-            if (found.find()) {
-                return Optional.of(new DeviceFault(found.group(1)));
+            Matcher matcher = MESSAGE.matcher(String.valueOf(cause.getMessage()));
+            if (matcher.find()) {
+                return Optional.of(new DeviceFault(matcher.group(1)));
             }
         }
         return Optional.empty();

@@ -21,7 +21,7 @@ import org.steelworks.core.tensor.DType;
 public final class DeviceMemory implements AutoCloseable {
     private final Placement placement;
     private final PtNDManager manager;
-    private long open;
+    private long openCount;
 
     private DeviceMemory(Placement placement, PtNDManager manager) {
         this.placement = placement;
@@ -111,13 +111,13 @@ public final class DeviceMemory implements AutoCloseable {
      * Allocates an uninitialized fp32 tensor on the device. On the host, a large tensor uses physical memory only for
      * written pages.
      */
-    public DeviceTensor unset(long... shape) {
+    public DeviceTensor empty(long... shape) {
         return adopt((PtNDArray) manager.create(new Shape(shape), DataType.FLOAT32));
     }
 
     /** Takes ownership of an array returned by a kernel. */
     public DeviceTensor adopt(PtNDArray array) {
-        open++;
+        openCount++;
         return new DeviceTensor(this, array);
     }
 
@@ -128,7 +128,7 @@ public final class DeviceMemory implements AutoCloseable {
 
     /** The number of tensors that are not closed yet. */
     public long openTensors() {
-        return open;
+        return openCount;
     }
 
     /** DJL's owner of native memory, for the kernel package. */
@@ -136,8 +136,8 @@ public final class DeviceMemory implements AutoCloseable {
         return manager;
     }
 
-    void closed() {
-        open--;
+    void onTensorClosed() {
+        openCount--;
     }
 
     /** Frees every tensor still open. A GPU's unused memory goes back to the driver, for other processes. */

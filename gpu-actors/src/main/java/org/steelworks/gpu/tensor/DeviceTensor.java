@@ -34,7 +34,7 @@ public final class DeviceTensor implements AutoCloseable {
         if (!closed) {
             closed = true;
             array.close();
-            memory.closed();
+            memory.onTensorClosed();
         }
     }
 }

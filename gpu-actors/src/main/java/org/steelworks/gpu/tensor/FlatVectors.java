@@ -28,18 +28,18 @@ import org.steelworks.core.tensor.HostTensor;
 public final class FlatVectors {
     private final ParameterTable table;
     private final List<ByteBuffer> buffers;
-    private final DType matrices;
-    private final DType others;
+    private final DType matrixType;
+    private final DType otherType;
 
-    private FlatVectors(ParameterTable table, List<ByteBuffer> buffers, DType matrices) {
-        this(table, buffers, matrices, DType.F32);
+    private FlatVectors(ParameterTable table, List<ByteBuffer> buffers, DType matrixType) {
+        this(table, buffers, matrixType, DType.F32);
     }
 
-    private FlatVectors(ParameterTable table, List<ByteBuffer> buffers, DType matrices, DType others) {
+    private FlatVectors(ParameterTable table, List<ByteBuffer> buffers, DType matrixType, DType otherType) {
         this.table = table;
         this.buffers = buffers;
-        this.matrices = matrices;
-        this.others = others;
+        this.matrixType = matrixType;
+        this.otherType = otherType;
     }
 
     /** Zeroed fp32 buffers. */
@@ -50,20 +50,20 @@ public final class FlatVectors {
     /**
      * Zeroed buffers.
      *
-     * @param matrices type of the {@link VectorKind#MATMUL} vectors: F32 or BF16; the others are fp32
+     * @param matrixType type of the {@link VectorKind#MATMUL} vectors: F32 or BF16; the others are fp32
      */
-    public static FlatVectors zeros(ParameterTable table, DType matrices) {
-        return zeros(table, matrices, BufferSource.PRIVATE);
+    public static FlatVectors zeros(ParameterTable table, DType matrixType) {
+        return zeros(table, matrixType, BufferSource.PRIVATE);
     }
 
     /** Like {@link #zeros(ParameterTable, DType)}, but allocates each buffer from {@code source}. */
-    public static FlatVectors zeros(ParameterTable table, DType matrices, BufferSource source) {
+    public static FlatVectors zeros(ParameterTable table, DType matrixType, BufferSource source) {
         List<ByteBuffer> buffers = new ArrayList<>();
         for (FlatVector vector : table.vectors()) {
             buffers.add(source.allocate(Math.multiplyExact(
-                    vector.length(), (long) type(vector, matrices).bytes())));
+                    vector.length(), (long) type(vector, matrixType).bytes())));
         }
-        return new FlatVectors(table, buffers, matrices);
+        return new FlatVectors(table, buffers, matrixType);
     }
 
     /** Zeroed buffers from {@code source} that all have one element type. */
@@ -79,13 +79,13 @@ public final class FlatVectors {
      *
      * @param buffers one per vector, from a {@link BufferSource}, of its exact length
      */
-    public static FlatVectors filled(ParameterTable table, DType matrices, List<ByteBuffer> buffers) {
-        return new FlatVectors(table, List.copyOf(buffers), matrices);
+    public static FlatVectors filled(ParameterTable table, DType matrixType, List<ByteBuffer> buffers) {
+        return new FlatVectors(table, List.copyOf(buffers), matrixType);
     }
 
     /** The element type of a vector, given that of the matrices. */
-    public static DType type(FlatVector vector, DType matrices) {
-        return vector.kind() == VectorKind.MATMUL ? matrices : DType.F32;
+    public static DType type(FlatVector vector, DType matrixType) {
+        return vector.kind() == VectorKind.MATMUL ? matrixType : DType.F32;
     }
 
     /**
@@ -93,7 +93,7 @@ public final class FlatVectors {
      *
      * @param buffers one per vector, from {@link AlignedBuffers}, of its exact length
      */
-    public static FlatVectors over(ParameterTable table, List<ByteBuffer> buffers) {
+    public static FlatVectors wrap(ParameterTable table, List<ByteBuffer> buffers) {
         List<FlatVector> vectors = table.vectors();
         if (buffers.size() != vectors.size()) {
             throw new IllegalArgumentException(
@@ -161,17 +161,17 @@ public final class FlatVectors {
      *
      * @param pattern 16-bit words that are sensible both as bf16 values and as halves of fp32 values
      */
-    public static FlatVectors repeating(ParameterTable table, DType matrices, ByteBuffer pattern) {
+    public static FlatVectors repeating(ParameterTable table, DType matrixType, ByteBuffer pattern) {
         List<Integer> sizes = table.vectors().stream()
                 .map(vector ->
-                        Math.toIntExact(vector.length() * type(vector, matrices).bytes()))
+                        Math.toIntExact(vector.length() * type(vector, matrixType).bytes()))
                 .toList();
         ByteBuffer memory = AlignedBuffers.allocate(Collections.max(sizes));
         while (memory.hasRemaining()) {
             memory.put(pattern.slice(0, Math.min(pattern.limit(), memory.remaining())));
         }
         return new FlatVectors(
-                table, sizes.stream().map(size -> memory.slice(0, size)).toList(), matrices);
+                table, sizes.stream().map(size -> memory.slice(0, size)).toList(), matrixType);
     }
 
     public ParameterTable table() {
@@ -180,7 +180,7 @@ public final class FlatVectors {
 
     /** Element type of a vector. */
     public DType dtype(int vector) {
-        return table.vectors().get(vector).kind() == VectorKind.MATMUL ? matrices : others;
+        return table.vectors().get(vector).kind() == VectorKind.MATMUL ? matrixType : otherType;
     }
 
     /** Returns views of all vectors in order, each with an independent position. */

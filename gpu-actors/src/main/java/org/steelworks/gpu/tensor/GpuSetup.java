@@ -39,7 +39,7 @@ public record GpuSetup(State state, int count, String name, String problem) {
         /** {@code PYTORCH_LIBRARY_PATH} names something else. */
         MANUAL_WITHOUT_CUDA;
 
-        public static Build here() {
+        public static Build detect() {
             String manual = System.getenv(Libtorch.PATH_VARIABLE);
             if (manual != null) {
                 boolean cuda = Stream.of(manual.split(File.pathSeparator))
@@ -59,8 +59,8 @@ public record GpuSetup(State state, int count, String name, String problem) {
     }
 
     /** Queries the driver for this machine's state. */
-    public static GpuSetup here() {
-        return with(Build.here());
+    public static GpuSetup detect() {
+        return with(Build.detect());
     }
 
     /** The state that this machine would have with that build. */

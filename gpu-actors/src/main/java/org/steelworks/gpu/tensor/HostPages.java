@@ -22,7 +22,7 @@ public final class HostPages implements AutoCloseable {
     private static final int PORTABLE = 1;
 
     private final boolean cuda;
-    private final List<ByteBuffer> locked = new ArrayList<>();
+    private final List<ByteBuffer> pinned = new ArrayList<>();
     private boolean warned;
 
     private HostPages(boolean cuda) {
@@ -34,14 +34,14 @@ public final class HostPages implements AutoCloseable {
     }
 
     /** Pins a direct buffer if the device is a GPU. */
-    public void lock(ByteBuffer buffer) {
+    public void pin(ByteBuffer buffer) {
         if (!cuda || buffer.remaining() == 0) {
             return;
         }
         try {
             int result = CudaDriver.call("cuMemHostRegister_v2", address(buffer), (long) buffer.remaining(), PORTABLE);
             if (result == CudaDriver.SUCCESS) {
-                locked.add(buffer);
+                pinned.add(buffer);
             } else {
                 warn("the driver reports: " + CudaDriver.error(result));
             }
@@ -52,7 +52,7 @@ public final class HostPages implements AutoCloseable {
     }
 
     /** Wraps a source so that the buffers it allocates are pinned. */
-    public BufferSource locking(BufferSource source) {
+    public BufferSource pinning(BufferSource source) {
         if (!cuda) {
             return source;
         }
@@ -60,7 +60,7 @@ public final class HostPages implements AutoCloseable {
             @Override
             public ByteBuffer allocate(long bytes) {
                 ByteBuffer buffer = source.allocate(bytes);
-                lock(buffer);
+                pin(buffer);
                 return buffer;
             }
 
@@ -75,25 +75,25 @@ public final class HostPages implements AutoCloseable {
             }
 
             @Override
-            public boolean hasRoom(long bytes) {
-                return source.hasRoom(bytes);
+            public boolean hasSharedCapacity(long bytes) {
+                return source.hasSharedCapacity(bytes);
             }
 
             @Override
-            public void renew(ByteBuffer buffer) {
-                source.renew(buffer);
+            public void invalidate(ByteBuffer buffer) {
+                source.invalidate(buffer);
             }
         };
     }
 
     /** Whether every attempt to pin memory has succeeded. */
-    public boolean lockedAll() {
+    public boolean allPinned() {
         return !warned;
     }
 
-    private void warn(String why) {
+    private void warn(String reason) {
         if (!warned) {
-            LOG.warn("host memory cannot be pinned for the GPU, so copies will be slow: {}; see ulimit -l", why);
+            LOG.warn("host memory cannot be pinned for the GPU, so copies will be slow: {}; see ulimit -l", reason);
             warned = true;
         }
     }
@@ -104,12 +104,12 @@ public final class HostPages implements AutoCloseable {
 
     @Override
     public void close() {
-        for (ByteBuffer buffer : locked) {
+        for (ByteBuffer buffer : pinned) {
             int result = CudaDriver.call("cuMemHostUnregister", address(buffer));
             if (result != CudaDriver.SUCCESS) {
                 LOG.warn("the CUDA driver failed to unpin memory: error {}", result);
             }
         }
-        locked.clear();
+        pinned.clear();
     }
 }

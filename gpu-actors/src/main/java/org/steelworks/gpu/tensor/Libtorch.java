@@ -17,23 +17,23 @@ public final class Libtorch {
 
     /** Whether work on the CPU and work on a GPU take different builds on this machine. */
     public static boolean dependsOnDevice() {
-        return GpuSetup.Build.here() == GpuSetup.Build.INSTALLED
-                && GpuSetup.here().ready();
+        return GpuSetup.Build.detect() == GpuSetup.Build.INSTALLED
+                && GpuSetup.detect().ready();
     }
 
     /** Selects the build for a placement. It has no effect once libtorch is loaded or the GPU build was selected. */
     public static synchronized void choose(Placement placement) {
         if (!LOADED.get() && !INSTALLED_CHOSEN.get()) {
-            INSTALLED_CHOSEN.set(takesInstalled(placement));
+            INSTALLED_CHOSEN.set(needsInstalledBuild(placement));
         }
     }
 
     /** Whether this process is already bound to a different build than the placement needs. */
     public static synchronized boolean needsNewProcess(Placement placement) {
-        return (LOADED.get() || INSTALLED_CHOSEN.get()) && INSTALLED_CHOSEN.get() != takesInstalled(placement);
+        return (LOADED.get() || INSTALLED_CHOSEN.get()) && INSTALLED_CHOSEN.get() != needsInstalledBuild(placement);
     }
 
-    private static boolean takesInstalled(Placement placement) {
+    private static boolean needsInstalledBuild(Placement placement) {
         return placement == Placement.CUDA && dependsOnDevice();
     }
 

@@ -8,5 +8,5 @@ public interface AnswerListener {
     AnswerListener NONE = prompt -> {};
 
     /** Called when all answers to a prompt have been generated and scored. */
-    void answered(AnsweredPrompt prompt);
+    void onAnswered(AnsweredPrompt prompt);
 }

@@ -19,33 +19,33 @@ import org.steelworks.gpu.objective.TokenObjective;
 /**
  * Computes DPO micro-batches of chosen and rejected answers.
  *
- * @param start the run's initial weights, used as the reference model. Null if the samples contain precomputed
+ * @param referenceWeights the run's initial weights, used as the reference model. Null if the samples contain precomputed
  *     reference log-probabilities.
  */
-record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> start) implements LeafWork {
+record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> referenceWeights) implements LeafWork {
     @Override
     public MicroBatchLoss run(
-            long[] numbers,
+            long[] sampleIndices,
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,
             SectionListener listener,
             BooleanSupplier cancelled) {
         List<int[]> passes = passes(samples);
-        MicroBatchLoss all = null;
+        MicroBatchLoss total = null;
         for (int i = 0; i < passes.size(); i++) {
             MicroBatch rows = rows(passes.get(i));
-            MicroBatchLoss one = decoder.forwardBackward(
+            MicroBatchLoss passLoss = decoder.forwardBackward(
                     rows,
                     weights,
                     objective(passes.get(i), rows, cancelled),
-                    new GradientTarget(target.sums(), target.adding() || i > 0, target.factor()),
+                    new GradientTarget(target.sums(), target.accumulate() || i > 0, target.factor()),
                     setup.train().recomputeLayers(),
                     i == passes.size() - 1 ? listener : new PartialPass(listener),
                     cancelled);
-            all = all == null ? one : all.plus(one);
+            total = total == null ? passLoss : total.plus(passLoss);
         }
-        return all;
+        return total;
     }
 
     /** Computes the mean loss of one micro-batch without gradients. */
@@ -54,7 +54,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> sta
         for (int[] pass : passes(samples)) {
             MicroBatch rows = rows(pass);
             sum += objective(pass, rows, cancelled)
-                    .weigh(decoder.seen(rows, weights, cancelled))
+                    .evaluate(decoder.tokenScores(rows, weights, cancelled))
                     .loss();
         }
         return sum / setup.train().microBatch();
@@ -65,7 +65,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> sta
      * a time, and a matmul's bits depend on its number of rows.
      */
     private boolean matchesStoredReference() {
-        return start == null && setup.arithmetic().repeatsReferencePasses();
+        return referenceWeights == null && setup.arithmetic().repeatsReferencePasses();
     }
 
     /** The samples of each pass. */
@@ -88,9 +88,9 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> sta
 
     private DpoLoss objective(int[] samples, MicroBatch rows, BooleanSupplier cancelled) {
         double[] reference = PairSample.reference(samples, pairs(samples));
-        if (start != null) {
-            TokenObjective.Seen seen = decoder.seen(rows, start.get(), cancelled);
-            Arrays.setAll(reference, seen::sum);
+        if (referenceWeights != null) {
+            TokenObjective.Seen scores = decoder.tokenScores(rows, referenceWeights.get(), cancelled);
+            Arrays.setAll(reference, scores::sum);
         }
         return new DpoLoss(setup.objective().dpo(), reference, matchesStoredReference());
     }

@@ -70,14 +70,14 @@ final class GradientPool implements AutoCloseable {
     void beginStep(int leaves) {
         hosts.forEach(spareHosts::push);
         hosts.clear();
-        boolean wanted = shared || sumsOnHost.test(leaves);
-        if (wanted != onHost) {
+        boolean useHost = shared || sumsOnHost.test(leaves);
+        if (useHost != onHost) {
             releaseAll();
-            onHost = wanted;
+            onHost = useHost;
         }
         boolean inPlace = roots.dtype() == DType.F32 && (shared || !onHost);
         if (!inPlace && leaf == null) {
-            leaf = decoder.gradientAlone();
+            leaf = decoder.deviceOnlyGradient();
         }
         spare.clear();
         spare.addAll(all);
@@ -95,10 +95,10 @@ final class GradientPool implements AutoCloseable {
     }
 
     /** Adds a leaf's section to a sum, or else stores it in the buffer from {@link #sumFor}. */
-    void move(DeviceVectors gradient, DeviceVectors sum, int section, boolean adding) {
+    void move(DeviceVectors gradient, DeviceVectors sum, int section, boolean accumulate) {
         if (leaf != null) {
-            transfer.move(gradient, sum, section, adding);
-        } else if (adding) {
+            transfer.move(gradient, sum, section, accumulate);
+        } else if (accumulate) {
             sum.add(gradient, section);
         }
     }
@@ -117,7 +117,7 @@ final class GradientPool implements AutoCloseable {
         if (onHost) {
             return transfer.sumOnHost(takeHost());
         }
-        return leaf == null ? decoder.gradientAlone() : transfer.narrowSumLike(leaf);
+        return leaf == null ? decoder.deviceOnlyGradient() : transfer.bf16SumLike(leaf);
     }
 
     private FlatVectors takeHost() {
@@ -125,7 +125,7 @@ final class GradientPool implements AutoCloseable {
     }
 
     /** Returns a leaf's or a sum's buffer to the pool. */
-    void giveBack(DeviceVectors gradient) {
+    void recycle(DeviceVectors gradient) {
         if (gradient != leaf) {
             spare.push(gradient);
         }

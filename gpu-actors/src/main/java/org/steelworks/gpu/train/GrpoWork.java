@@ -48,37 +48,37 @@ record GrpoWork(
 
     @Override
     public MicroBatchLoss run(
-            long[] numbers,
+            long[] sampleIndices,
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,
             SectionListener sections,
-            BooleanSupplier givenUp) {
-        BooleanSupplier cancelled = watched(givenUp);
+            BooleanSupplier cancelFlag) {
+        BooleanSupplier cancelled = withProgress(cancelFlag);
         for (int section = 0; section < setup.model().layers() + 2; section++) {
             sections.beforeForward(section);
             weights.load(section);
         }
         List<int[]> prompts = split(samples);
-        List<List<Answer>> answers = generate(prompts, i -> draws(numbers[i]), weights, cancelled);
-        MicroBatchLoss all = null;
+        List<List<Answer>> answers = generate(prompts, i -> samplings(sampleIndices[i]), weights, cancelled);
+        MicroBatchLoss total = null;
         for (int i = 0; i < prompts.size(); i++) {
             boolean last = i == prompts.size() - 1;
-            MicroBatchLoss one = prompt(
-                    numbers[i],
+            MicroBatchLoss promptLoss = prompt(
+                    sampleIndices[i],
                     prompts.get(i),
                     answers.get(i),
                     weights,
-                    new GradientTarget(target.sums(), target.adding() || i > 0, target.factor()),
+                    new GradientTarget(target.sums(), target.accumulate() || i > 0, target.factor()),
                     last ? sections : new PartialPass(sections),
                     cancelled);
-            all = all == null ? one : all.plus(one);
+            total = total == null ? promptLoss : total.plus(promptLoss);
         }
-        return all;
+        return total;
     }
 
     /** Wraps a cancel flag so that each poll also counts as device progress. */
-    private BooleanSupplier watched(BooleanSupplier cancelled) {
+    private BooleanSupplier withProgress(BooleanSupplier cancelled) {
         return () -> {
             DeviceProgress.advance();
             return cancelled.getAsBoolean();
@@ -91,8 +91,8 @@ record GrpoWork(
      * @param samples the concatenated samples of a micro-batch
      * @param weights weights that are already loaded
      */
-    double reward(int[] samples, DeviceVectors weights, BooleanSupplier givenUp) {
-        BooleanSupplier cancelled = watched(givenUp);
+    double reward(int[] samples, DeviceVectors weights, BooleanSupplier cancelFlag) {
+        BooleanSupplier cancelled = withProgress(cancelFlag);
         List<int[]> prompts = split(samples);
         List<List<Answer>> answers = generate(prompts, i -> List.of(Sampling.GREEDY), weights, cancelled);
         double sum = 0;
@@ -113,15 +113,15 @@ record GrpoWork(
     }
 
     private List<List<Answer>> generate(
-            List<int[]> samples, IntFunction<List<Sampling>> draws, DeviceVectors weights, BooleanSupplier cancelled) {
+            List<int[]> samples, IntFunction<List<Sampling>> samplings, DeviceVectors weights, BooleanSupplier cancelled) {
         List<Rollouts.Group> groups = IntStream.range(0, samples.size())
-                .mapToObj(i -> new Rollouts.Group(PromptSample.prompt(samples.get(i)), draws.apply(i)))
+                .mapToObj(i -> new Rollouts.Group(PromptSample.prompt(samples.get(i)), samplings.apply(i)))
                 .toList();
-        return rollouts.generate(groups, weights, judge.ends(), cancelled);
+        return rollouts.generate(groups, weights, judge.stopTokens(), cancelled);
     }
 
-    private List<Judged> judge(int[] prompt, String row, List<Answer> written, BooleanSupplier cancelled) {
-        return judge.judge(prompt, row, written, () -> {
+    private List<Judged> judge(int[] prompt, String row, List<Answer> completions, BooleanSupplier cancelled) {
+        return judge.judge(prompt, row, completions, () -> {
             if (cancelled.getAsBoolean()) {
                 throw new ComputeCancelled("the rewards of a prompt");
             }
@@ -129,40 +129,40 @@ record GrpoWork(
     }
 
     private MicroBatchLoss prompt(
-            long number,
+            long sampleIndex,
             int[] sample,
-            List<Answer> written,
+            List<Answer> completions,
             DeviceVectors weights,
             GradientTarget target,
             SectionListener sections,
             BooleanSupplier cancelled) {
         int[] prompt = PromptSample.prompt(sample);
-        List<Judged> judged = judge(prompt, PromptSample.row(sample), written, cancelled);
+        List<Judged> judged = judge(prompt, PromptSample.row(sample), completions, cancelled);
         double[] rewards = judged.stream().mapToDouble(Judged::reward).toArray();
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
         double[] advantages = Advantages.of(rewards, settings.scaled());
-        boolean idle = teachesNothing(rewards);
-        MicroBatch rows = idle ? rows(Arrays.copyOf(prompt, 1), firstTokens(written)) : rows(prompt, written);
-        float[] before = reference == null
+        boolean zeroGradient = hasZeroGradient(rewards);
+        MicroBatch rows = zeroGradient ? rows(Arrays.copyOf(prompt, 1), firstTokens(completions)) : rows(prompt, completions);
+        float[] referenceLogProbs = reference == null
                 ? null
-                : decoder.seen(rows, reference.get(), cancelled).logProbs();
+                : decoder.tokenScores(rows, reference.get(), cancelled).logProbs();
         MicroBatchLoss loss = decoder.forwardBackward(
                 rows,
                 weights,
-                new GrpoLoss(settings, advantages, null, before),
+                new GrpoLoss(settings, advantages, null, referenceLogProbs),
                 target,
                 setup.train().recomputeLayers(),
                 sections,
                 cancelled);
-        if (idle) {
-            loss = withAllTokens(loss, written);
+        if (zeroGradient) {
+            loss = withAllTokens(loss, completions);
         }
-        count(loss.figures(), rewards, judged);
+        addRewardMetrics(loss.figures(), rewards, judged);
         double[] digest =
-                AnswerDigest.words(number, written.stream().map(Answer::ids).toList(), rewards);
+                AnswerDigest.words(sampleIndex, completions.stream().map(Answer::ids).toList(), rewards);
         System.arraycopy(digest, 0, loss.figures(), Figure.DIGEST.ordinal(), digest.length);
-        listener.answered(
-                answered(number, judge.prompt(prompt, PromptSample.row(sample)), written, judged, advantages));
+        listener.onAnswered(
+                answered(sampleIndex, judge.prompt(prompt, PromptSample.row(sample)), completions, judged, advantages));
         return loss;
     }
 
@@ -170,81 +170,81 @@ record GrpoWork(
      * Whether a group's loss and gradient are zero regardless of its tokens. If so, a pass over one token per answer
      * replaces it, so that the gradient is still written and the section hooks still run.
      */
-    private boolean teachesNothing(double[] rewards) {
+    private boolean hasZeroGradient(double[] rewards) {
         return setup.arithmetic().skipsZeroGradientGroups()
                 && reference == null
                 && setup.objective().grpo().entropy() == 0
                 && Advantages.allEqual(rewards);
     }
 
-    private static List<Answer> firstTokens(List<Answer> written) {
-        return written.stream()
+    private static List<Answer> firstTokens(List<Answer> completions) {
+        return completions.stream()
                 .map(answer -> new Answer(Arrays.copyOf(answer.ids(), 1), false))
                 .toList();
     }
 
     /** The tokens that were not computed still count in the step's mean. */
-    private MicroBatchLoss withAllTokens(MicroBatchLoss loss, List<Answer> written) {
-        long tokens = written.stream().mapToLong(answer -> answer.ids().length).sum();
+    private MicroBatchLoss withAllTokens(MicroBatchLoss loss, List<Answer> completions) {
+        long tokens = completions.stream().mapToLong(answer -> answer.ids().length).sum();
         loss.figures()[Figure.TOKENS.ordinal()] = tokens;
         boolean byToken = setup.objective().grpo().mean() == ObjectiveSpec.Mean.TOKEN;
         return new MicroBatchLoss(loss.value(), loss.sum(), byToken ? tokens : loss.targets(), loss.figures());
     }
 
     private AnsweredPrompt answered(
-            long number, String prompt, List<Answer> written, List<Judged> judged, double[] advantages) {
+            long sampleIndex, String prompt, List<Answer> completions, List<Judged> judged, double[] advantages) {
         List<AnsweredPrompt.Scored> answers = new ArrayList<>();
         for (int i = 0; i < judged.size(); i++) {
-            Judged one = judged.get(i);
+            Judged score = judged.get(i);
             answers.add(new AnsweredPrompt.Scored(
-                    one.text(), written.get(i).ids().length, one.verdict(), one.reward(), advantages[i]));
+                    score.text(), completions.get(i).ids().length, score.verdict(), score.reward(), advantages[i]));
         }
-        return new AnsweredPrompt(number / setup.train().globalBatch() + 1, number, prompt, answers);
+        return new AnsweredPrompt(sampleIndex / setup.train().globalBatch() + 1, sampleIndex, prompt, answers);
     }
 
     /** Returns the sampling settings for each answer to a prompt. */
-    private List<Sampling> draws(long number) {
+    private List<Sampling> samplings(long sampleIndex) {
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
-        List<Sampling> draws = new ArrayList<>();
+        List<Sampling> samplings = new ArrayList<>();
         for (int g = 0; g < settings.completions(); g++) {
-            draws.add(new Sampling(settings.temperature(), 0, settings.topP(), 1, seed(number, g)));
+            samplings.add(new Sampling(settings.temperature(), 0, settings.topP(), 1, seed(sampleIndex, g)));
         }
-        return draws;
+        return samplings;
     }
 
     /** Derives a distinct sampling seed for each answer of each sample. */
-    private long seed(long number, int answer) {
-        long mixed = setup.train().seed() * 0x9e3779b97f4a7c15L + number;
+    private long seed(long sampleIndex, int answer) {
+        long mixed = setup.train().seed() * 0x9e3779b97f4a7c15L + sampleIndex;
         mixed = (mixed ^ mixed >>> 31) * 0xbf58476d1ce4e5b9L + answer;
         return (mixed ^ mixed >>> 29) * 0x94d049bb133111ebL;
     }
 
-    private static MicroBatch rows(int[] prompt, List<Answer> written) {
-        int longest = written.stream().mapToInt(one -> one.ids().length).max().orElse(0);
-        int width = prompt.length + longest + 1;
-        int[] rows = new int[written.size() * width];
+    private static MicroBatch rows(int[] prompt, List<Answer> completions) {
+        int maxLength = completions.stream().mapToInt(answer -> answer.ids().length).max().orElse(0);
+        int width = prompt.length + maxLength + 1;
+        int[] rows = new int[completions.size() * width];
         Arrays.fill(rows, MarkedToken.padding(0));
-        for (int row = 0; row < written.size(); row++) {
-            int at = row * width;
-            System.arraycopy(prompt, 0, rows, at, prompt.length);
-            at += prompt.length;
-            for (int id : written.get(row).ids()) {
-                rows[at++] = MarkedToken.learnt(id);
+        for (int row = 0; row < completions.size(); row++) {
+            int offset = row * width;
+            System.arraycopy(prompt, 0, rows, offset, prompt.length);
+            offset += prompt.length;
+            for (int id : completions.get(row).ids()) {
+                rows[offset++] = MarkedToken.target(id);
             }
         }
-        return MicroBatch.ofRows(rows, written.size()).inGroups(written.size());
+        return MicroBatch.ofRows(rows, completions.size()).inGroups(completions.size());
     }
 
-    private static void count(double[] figures, double[] rewards, List<Judged> judged) {
+    private static void addRewardMetrics(double[] metrics, double[] rewards, List<Judged> judged) {
         double mean = Arrays.stream(rewards).average().orElse(0);
         double squares = Arrays.stream(rewards)
                 .map(reward -> (reward - mean) * (reward - mean))
                 .sum();
-        figures[Figure.PROMPTS.ordinal()] = 1;
-        figures[Figure.ANSWERS.ordinal()] = rewards.length;
-        figures[Figure.REWARD.ordinal()] = Arrays.stream(rewards).sum();
-        figures[Figure.REWARD_STD.ordinal()] = Math.sqrt(squares / Math.max(1, rewards.length - 1));
-        figures[Figure.EQUAL_GROUPS.ordinal()] = Advantages.allEqual(rewards) ? 1 : 0;
+        metrics[Figure.PROMPTS.ordinal()] = 1;
+        metrics[Figure.ANSWERS.ordinal()] = rewards.length;
+        metrics[Figure.REWARD.ordinal()] = Arrays.stream(rewards).sum();
+        metrics[Figure.REWARD_STD.ordinal()] = Math.sqrt(squares / Math.max(1, rewards.length - 1));
+        metrics[Figure.EQUAL_GROUPS.ordinal()] = Advantages.allEqual(rewards) ? 1 : 0;
         for (int i = 0; i < judged.size(); i++) {
             Figure verdict =
                     switch (judged.get(i).verdict()) {
@@ -253,7 +253,7 @@ record GrpoWork(
                         case NO_ANSWER -> Figure.NO_ANSWER;
                         case CUT_OFF -> Figure.CUT_OFF;
                     };
-            figures[verdict.ordinal()]++;
+            metrics[verdict.ordinal()]++;
         }
     }
 }

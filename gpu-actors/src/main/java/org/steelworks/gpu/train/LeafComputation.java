@@ -76,9 +76,9 @@ public final class LeafComputation implements AutoCloseable {
      */
     public LeafSums run(
             long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
-        roots.dropOwn();
+        roots.dropLocal();
         pool.beginStep(range.size());
-        weights.stale();
+        weights.markStale();
         Pass pass = new Pass(step, range, tokens, cancelled, listener);
         for (int leaf = range.from(); leaf < range.to(); leaf++) {
             pass.leaf(leaf);
@@ -91,16 +91,16 @@ public final class LeafComputation implements AutoCloseable {
      * Computes the loss and gradient norm of one sample. Overwrites the previous step's local roots and reduced
      * gradient.
      *
-     * @param number the sample's index in the run
+     * @param sampleIndex the sample's index in the run
      */
-    SampleScore score(long number, int[] sample, float[] tokenLosses) {
-        roots.dropOwn();
+    SampleScore score(long sampleIndex, int[] sample, float[] tokenLosses) {
+        roots.dropLocal();
         pool.beginStep(1);
         DeviceVectors gradient = pool.takeLeaf();
         DeviceVectors sum = pool.sumFor(gradient);
         FlatVectors host = pool.host(sum);
-        MicroBatchLoss found = work.run(
-                new long[] {number},
+        MicroBatchLoss result = work.run(
+                new long[] {sampleIndex},
                 sample,
                 weights,
                 new GradientTarget(gradient, false, 1),
@@ -118,9 +118,9 @@ public final class LeafComputation implements AutoCloseable {
                 squares += value * value;
             }
         }
-        long targets = Math.max(1, found.targets());
+        long targets = Math.max(1, result.targets());
         double mean = loss.normalize() == TrainSpec.Loss.Normalize.TOKEN ? 1.0 / targets : 1;
-        return new SampleScore(found.sum() / targets, Math.sqrt(squares) * mean, tokenLosses);
+        return new SampleScore(result.sum() / targets, Math.sqrt(squares) * mean, tokenLosses);
     }
 
     /**
@@ -130,30 +130,30 @@ public final class LeafComputation implements AutoCloseable {
      */
     private MicroBatchLoss microBatch(
             long first, int[] samples, GradientTarget target, SectionListener listener, BooleanSupplier cancelled) {
-        long[] numbers = LongStream.range(first, first + train.microBatch())
-                .filter(number -> !train.skips(number))
+        long[] sampleIndices = LongStream.range(first, first + train.microBatch())
+                .filter(sampleIndex -> !train.skips(sampleIndex))
                 .toArray();
-        if (numbers.length == train.microBatch()) {
-            return work.run(numbers, samples, weights, target, listener, cancelled);
+        if (sampleIndices.length == train.microBatch()) {
+            return work.run(sampleIndices, samples, weights, target, listener, cancelled);
         }
-        if (numbers.length == 0) {
-            return addNothing(target, listener);
+        if (sampleIndices.length == 0) {
+            return skipMicroBatch(target, listener);
         }
         int length = setup.sampleLength();
-        int[] kept = new int[numbers.length * length];
-        for (int i = 0; i < numbers.length; i++) {
-            System.arraycopy(samples, (int) (numbers[i] - first) * length, kept, i * length, length);
+        int[] kept = new int[sampleIndices.length * length];
+        for (int i = 0; i < sampleIndices.length; i++) {
+            System.arraycopy(samples, (int) (sampleIndices[i] - first) * length, kept, i * length, length);
         }
-        MicroBatchLoss found = work.run(numbers, kept, weights, target, listener, cancelled);
-        return found.targets() == 0 ? new MicroBatchLoss(0, 0, 0, found.figures()) : found;
+        MicroBatchLoss result = work.run(sampleIndices, kept, weights, target, listener, cancelled);
+        return result.targets() == 0 ? new MicroBatchLoss(0, 0, 0, result.figures()) : result;
     }
 
     /** Handles a fully skipped micro-batch. Calls the listener in the same order as a real pass. */
-    private MicroBatchLoss addNothing(GradientTarget target, SectionListener listener) {
+    private MicroBatchLoss skipMicroBatch(GradientTarget target, SectionListener listener) {
         int sections = ParameterTable.of(setup.model()).sections();
         IntStream.range(0, sections).forEach(listener::beforeForward);
         for (int section = sections - 1; section >= 0; section--) {
-            if (!target.adding()) {
+            if (!target.accumulate()) {
                 target.sums().clear(section);
             }
             listener.onGradient(section);
@@ -162,10 +162,10 @@ public final class LeafComputation implements AutoCloseable {
     }
 
     /** Forwards one micro-batch's section hooks. A leaf's gradient is complete only in its last micro-batch. */
-    private record Follower(RootListener listener, IntConsumer complete) implements SectionListener {
+    private record Follower(RootListener listener, IntConsumer onSectionComplete) implements SectionListener {
         @Override
         public void onGradient(int section) {
-            complete.accept(section);
+            onSectionComplete.accept(section);
         }
 
         @Override
@@ -180,7 +180,7 @@ public final class LeafComputation implements AutoCloseable {
         private final IntFunction<int[]> tokens;
         private final BooleanSupplier cancelled;
         private final RootListener listener;
-        private final Set<LeafTree.Node> wanted;
+        private final Set<LeafTree.Node> rangeRoots;
         private final double[] losses;
         private final long[] targets;
         private double[] all = {};
@@ -193,7 +193,7 @@ public final class LeafComputation implements AutoCloseable {
             this.tokens = tokens;
             this.cancelled = cancelled;
             this.listener = listener;
-            this.wanted = new HashSet<>(tree.roots(range));
+            this.rangeRoots = new HashSet<>(tree.roots(range));
             this.losses = new double[range.size()];
             this.targets = new long[range.size()];
         }
@@ -202,34 +202,34 @@ public final class LeafComputation implements AutoCloseable {
             DeviceVectors gradient = pool.takeLeaf();
             List<DeviceVectors> sums = new ArrayList<>();
             LeafTree.Node root = climb(leaf, sums);
-            boolean adding = !sums.isEmpty();
-            if (!adding) {
+            boolean accumulate = !sums.isEmpty();
+            if (!accumulate) {
                 sums.add(pool.sumFor(gradient));
             }
             DeviceVectors last = sums.get(sums.size() - 1);
-            FlatVectors sent = root == null ? null : pool.host(last);
+            FlatVectors hostRoot = root == null ? null : pool.host(last);
             if (root != null) {
-                roots.keepOwn(root, sent);
+                roots.putLocal(root, hostRoot);
             } else {
                 waiting.push(last);
             }
             compute(leaf, gradient, section -> {
-                pool.move(gradient, sums.get(0), section, adding);
+                pool.move(gradient, sums.get(0), section, accumulate);
                 for (int i = 1; i < sums.size(); i++) {
                     sums.get(i).add(sums.get(i - 1), section);
                 }
                 if (root != null) {
-                    last.store(section, sent);
+                    last.store(section, hostRoot);
                     listener.onRoot(root, section);
                 }
             });
-            if (adding) {
-                pool.giveBack(gradient);
+            if (accumulate) {
+                pool.recycle(gradient);
             }
-            sums.subList(0, sums.size() - 1).forEach(pool::giveBack);
+            sums.subList(0, sums.size() - 1).forEach(pool::recycle);
             if (root != null && last.host() == null) {
                 // the root is sent from its copy on the host
-                pool.giveBack(last);
+                pool.recycle(last);
             }
         }
 
@@ -241,7 +241,7 @@ public final class LeafComputation implements AutoCloseable {
          */
         private LeafTree.Node climb(int leaf, List<DeviceVectors> sums) {
             LeafTree.Node node = new LeafTree.Node(0, leaf);
-            while (!wanted.contains(node)) {
+            while (!rangeRoots.contains(node)) {
                 boolean right = (node.index() & 1) == 1;
                 if (right) {
                     sums.add(waiting.pop());
@@ -265,33 +265,33 @@ public final class LeafComputation implements AutoCloseable {
                     .allMatch(train::skips);
         }
 
-        private void compute(int leaf, DeviceVectors gradient, IntConsumer complete) {
+        private void compute(int leaf, DeviceVectors gradient, IntConsumer onSectionComplete) {
             int[] blocks = tokens.apply(leaf);
-            int micro = train.microBatch() * setup.sampleLength();
+            int microBatchTokens = train.microBatch() * setup.sampleLength();
             double share = loss.microBatchShare(train.accumulate());
             double sum = 0;
-            long counted = 0;
-            double[] figures = {};
+            long targetCount = 0;
+            double[] metrics = {};
             for (int i = 0; i < train.accumulate(); i++) {
-                int[] part = Arrays.copyOfRange(blocks, i * micro, (i + 1) * micro);
+                int[] part = Arrays.copyOfRange(blocks, i * microBatchTokens, (i + 1) * microBatchTokens);
                 MicroBatchLoss result = microBatch(
                         (step - 1) * train.globalBatch()
                                 + (long) leaf * train.leafSequences()
                                 + (long) i * train.microBatch(),
                         part,
                         new GradientTarget(gradient, i > 0, share),
-                        new Follower(listener, i == train.accumulate() - 1 ? complete : section -> {}),
+                        new Follower(listener, i == train.accumulate() - 1 ? onSectionComplete : section -> {}),
                         cancelled);
-                figures = figures.length == 0 ? result.figures().clone() : added(figures, result.figures());
+                metrics = metrics.length == 0 ? result.figures().clone() : added(metrics, result.figures());
                 sum += result.value();
-                counted += result.targets();
+                targetCount += result.targets();
             }
             losses[leaf - range.from()] = loss.leafValue(sum, train.accumulate());
             // a mean over no targets would be NaN, so a step whose samples are all skipped counts one
-            targets[leaf - range.from()] = leaf == 0 && skipsAll() ? 1 : counted;
-            if (figures.length > 0) {
-                all = all.length == 0 ? new double[range.size() * figures.length] : all;
-                System.arraycopy(figures, 0, all, (leaf - range.from()) * figures.length, figures.length);
+            targets[leaf - range.from()] = leaf == 0 && skipsAll() ? 1 : targetCount;
+            if (metrics.length > 0) {
+                all = all.length == 0 ? new double[range.size() * metrics.length] : all;
+                System.arraycopy(metrics, 0, all, (leaf - range.from()) * metrics.length, metrics.length);
             }
         }
     }

@@ -14,13 +14,13 @@ interface LeafWork {
     /**
      * Runs the forward and backward pass.
      *
-     * @param numbers the samples' indices in the run. There is at least one, but fewer than a micro-batch if some are
+     * @param sampleIndices the samples' indices in the run. There is at least one, but fewer than a micro-batch if some are
      *     skipped.
      * @param samples the concatenated samples
      * @param target the destination of the gradient
      */
     MicroBatchLoss run(
-            long[] numbers,
+            long[] sampleIndices,
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,

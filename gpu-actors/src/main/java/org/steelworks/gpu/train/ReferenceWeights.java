@@ -32,7 +32,7 @@ final class ReferenceWeights implements AutoCloseable {
     private final KernelLibrary library;
     private final SteelDecoder decoder;
     private final ParameterTable table;
-    private final DType matrices;
+    private final DType matrixType;
     private final BufferSource memory;
     private final List<CommonBuffer> buffers = new ArrayList<>();
     private DeviceVectors device;
@@ -41,7 +41,7 @@ final class ReferenceWeights implements AutoCloseable {
         this.library = library;
         this.decoder = decoder;
         this.table = decoder.table().base();
-        this.matrices = precision == TrainSpec.Precision.BF16_MIXED ? DType.BF16 : DType.F32;
+        this.matrixType = precision == TrainSpec.Precision.BF16_MIXED ? DType.BF16 : DType.F32;
         this.memory = memory;
     }
 
@@ -51,44 +51,44 @@ final class ReferenceWeights implements AutoCloseable {
     }
 
     /** Loads the weights on the first call. */
-    void load(StateSource ofRun) throws IOException {
+    void load(StateSource runSource) throws IOException {
         if (device != null) {
             return;
         }
-        StateSource source = decoder.table().spec().hasLora() ? ofRun.frozen() : ofRun;
+        StateSource source = decoder.table().spec().hasLora() ? runSource.frozen() : runSource;
         DeviceVectors.Reader reader = reader(source);
         if (library.memory().placement() == Placement.CUDA) {
-            device = DeviceVectors.upload(library, table, matrices, reader);
+            device = DeviceVectors.upload(library, table, matrixType, reader);
             return;
         }
-        String beginning = source.beginning();
+        String weightsId = source.initialWeightsId();
         for (FlatVector vector : table.vectors()) {
             int number = vector.ordinal();
-            DType type = FlatVectors.type(vector, matrices);
+            DType type = FlatVectors.type(vector, matrixType);
             long bytes = vector.length() * type.bytes();
             CommonBuffer.Filler filler = into -> reader.read(vector, into);
             buffers.add(
-                    beginning.isEmpty()
-                            ? CommonBuffer.alone(bytes, filler)
+                    weightsId.isEmpty()
+                            ? CommonBuffer.allocatePrivate(bytes, filler)
                             : memory.common(
-                                    beginning + "-" + type.name().toLowerCase(Locale.ROOT) + "-" + number,
+                                    weightsId + "-" + type.name().toLowerCase(Locale.ROOT) + "-" + number,
                                     bytes,
                                     filler));
         }
         DeviceVectors loaded = decoder.mirror(FlatVectors.filled(
-                table, matrices, buffers.stream().map(CommonBuffer::bytes).toList()));
+                table, matrixType, buffers.stream().map(CommonBuffer::bytes).toList()));
         loaded.load();
         device = loaded;
     }
 
     private DeviceVectors.Reader reader(StateSource source) {
         List<Bucket> buckets = BucketPlan.of(table).buckets();
-        long longest = buckets.stream().mapToLong(Bucket::length).max().orElseThrow();
-        ByteBuffer scratch = AlignedBuffers.allocate(DType.F32, matrices == DType.F32 ? 0 : longest);
+        long maxLength = buckets.stream().mapToLong(Bucket::length).max().orElseThrow();
+        ByteBuffer scratch = AlignedBuffers.allocate(DType.F32, matrixType == DType.F32 ? 0 : maxLength);
         return (vector, into) -> {
             for (Bucket bucket : buckets) {
                 if (bucket.vector() == vector.ordinal()) {
-                    read(source, bucket, FlatVectors.type(vector, matrices), into, scratch);
+                    read(source, bucket, FlatVectors.type(vector, matrixType), into, scratch);
                 }
             }
         };

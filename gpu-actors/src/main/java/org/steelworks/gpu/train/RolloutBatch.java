@@ -26,10 +26,10 @@ final class RolloutBatch implements AutoCloseable {
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
     private final int newTokens;
-    private final Set<Integer> ends;
+    private final Set<Integer> stopIds;
     private final BooleanSupplier cancelled;
-    private final int vocabulary;
-    private final List<Row> open = new ArrayList<>();
+    private final int vocabSize;
+    private final List<Row> active = new ArrayList<>();
 
     /** The prompt and the answer so far. */
     private final class Row {
@@ -42,16 +42,16 @@ final class RolloutBatch implements AutoCloseable {
         Row(int[] prompt, Sampling sampling) {
             this.promptLength = prompt.length;
             this.sampling = sampling;
-            int room = BatchGenerator.room(decoder.table().spec(), prompt.length, newTokens);
-            this.tokens = Arrays.copyOf(prompt, prompt.length + room);
+            int tokenLimit = BatchGenerator.newTokenLimit(decoder.table().spec(), prompt.length, newTokens);
+            this.tokens = Arrays.copyOf(prompt, prompt.length + tokenLimit);
             this.cache = decoder.cache(tokens.length - 1);
             this.length = prompt.length;
         }
 
-        void draw(ByteBuffer logits, int row) {
-            float[] own = new float[vocabulary];
-            logits.asFloatBuffer().get(row * vocabulary, own);
-            tokens[length] = SamplingRule.next(own, Arrays.copyOf(tokens, length), sampling, length - promptLength);
+        void sample(ByteBuffer logits, int row) {
+            float[] rowLogits = new float[vocabSize];
+            logits.asFloatBuffer().get(row * vocabSize, rowLogits);
+            tokens[length] = SamplingRule.next(rowLogits, Arrays.copyOf(tokens, length), sampling, length - promptLength);
             length++;
         }
 
@@ -60,75 +60,75 @@ final class RolloutBatch implements AutoCloseable {
         }
 
         boolean finished() {
-            return length == tokens.length || ends.contains(last());
+            return length == tokens.length || stopIds.contains(last());
         }
 
         Answer answer() {
-            return new Answer(Arrays.copyOfRange(tokens, promptLength, length), ends.contains(last()));
+            return new Answer(Arrays.copyOfRange(tokens, promptLength, length), stopIds.contains(last()));
         }
     }
 
     RolloutBatch(
-            SteelDecoder decoder, DeviceVectors weights, int newTokens, Set<Integer> ends, BooleanSupplier cancelled) {
+            SteelDecoder decoder, DeviceVectors weights, int newTokens, Set<Integer> stopIds, BooleanSupplier cancelled) {
         this.decoder = decoder;
         this.weights = weights;
         this.newTokens = newTokens;
-        this.ends = ends;
+        this.stopIds = stopIds;
         this.cancelled = cancelled;
-        this.vocabulary = decoder.table().spec().vocabSize();
+        this.vocabSize = decoder.table().spec().vocabSize();
     }
 
     /** The answers of each group. */
     List<List<Answer>> generate(List<Rollouts.Group> groups) {
-        long rows = groups.stream().mapToLong(group -> group.draws().size()).sum();
-        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, rows * vocabulary);
+        long rows = groups.stream().mapToLong(group -> group.samplings().size()).sum();
+        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, rows * vocabSize);
         decoder.reserveCaches(groups.stream()
-                .mapToLong(group -> (long) group.draws().size()
+                .mapToLong(group -> (long) group.samplings().size()
                         * BatchGenerator.capacity(decoder.table().spec(), group.prompt().length, newTokens))
                 .sum());
-        List<List<Row>> all =
+        List<List<Row>> groupRows =
                 groups.stream().map(group -> prefill(group, logits)).toList();
         dropFinished();
-        while (!open.isEmpty()) {
-            int[] ids = open.stream().mapToInt(Row::last).toArray();
-            List<KvCache> caches = open.stream().map(row -> row.cache).toList();
+        while (!active.isEmpty()) {
+            int[] ids = active.stream().mapToInt(Row::last).toArray();
+            List<KvCache> caches = active.stream().map(row -> row.cache).toList();
             decoder.step(ids, weights, caches, ids.length, firstRows(logits, ids.length), cancelled);
             for (int i = 0; i < ids.length; i++) {
-                open.get(i).draw(logits, i);
+                active.get(i).sample(logits, i);
             }
             dropFinished();
         }
-        return all.stream()
+        return groupRows.stream()
                 .map(group -> group.stream().map(Row::answer).toList())
                 .toList();
     }
 
     /** Prefills a prompt, copies its KV cache to each answer, and samples their first tokens. */
     private List<Row> prefill(Rollouts.Group group, ByteBuffer logits) {
-        int first = open.size();
-        group.draws().forEach(sampling -> open.add(new Row(group.prompt(), sampling)));
-        List<Row> rows = List.copyOf(open.subList(first, open.size()));
-        KvCache read = rows.get(0).cache;
-        try (DeviceTensor h = decoder.read(group.prompt(), weights, read, cancelled)) {
-            decoder.logitsBehind(h, weights, firstRows(logits, 1), cancelled);
+        int first = active.size();
+        group.samplings().forEach(sampling -> active.add(new Row(group.prompt(), sampling)));
+        List<Row> rows = List.copyOf(active.subList(first, active.size()));
+        KvCache promptCache = rows.get(0).cache;
+        try (DeviceTensor h = decoder.read(group.prompt(), weights, promptCache, cancelled)) {
+            decoder.nextTokenLogits(h, weights, firstRows(logits, 1), cancelled);
         }
-        rows.stream().skip(1).forEach(row -> decoder.copy(read, row.cache, group.prompt().length));
-        rows.forEach(row -> row.draw(logits, 0));
+        rows.stream().skip(1).forEach(row -> decoder.copy(promptCache, row.cache, group.prompt().length));
+        rows.forEach(row -> row.sample(logits, 0));
         return rows;
     }
 
     private ByteBuffer firstRows(ByteBuffer logits, int rows) {
-        return logits.slice(0, rows * vocabulary * Float.BYTES).order(logits.order());
+        return logits.slice(0, rows * vocabSize * Float.BYTES).order(logits.order());
     }
 
     private void dropFinished() {
-        open.stream().filter(Row::finished).forEach(row -> row.cache.close());
-        open.removeIf(Row::finished);
+        active.stream().filter(Row::finished).forEach(row -> row.cache.close());
+        active.removeIf(Row::finished);
     }
 
     @Override
     public void close() {
-        open.forEach(row -> row.cache.close());
-        open.clear();
+        active.forEach(row -> row.cache.close());
+        active.clear();
     }
 }

@@ -38,7 +38,7 @@ import org.steelworks.gpu.vector.VectorModel;
 final class Rollouts implements AutoCloseable {
 
     /** A prompt, and how each of its answers is sampled. */
-    record Group(int[] prompt, List<Sampling> draws) {}
+    record Group(int[] prompt, List<Sampling> samplings) {}
 
     private final SteelDecoder decoder;
     private final RunSetup setup;
@@ -59,28 +59,28 @@ final class Rollouts implements AutoCloseable {
     /**
      * The answers of each group.
      *
-     * @param ends tokens that end an answer
+     * @param stopIds tokens that end an answer
      */
     List<List<Answer>> generate(
-            List<Group> groups, DeviceVectors weights, Set<Integer> ends, BooleanSupplier cancelled) {
+            List<Group> groups, DeviceVectors weights, Set<Integer> stopIds, BooleanSupplier cancelled) {
         if (!setup.arithmetic().batchesRollouts()) {
             // each answer prefills the prompt separately, and the batch size stays fixed when answers finish
             return groups.stream()
-                    .map(group -> inBatch(new TorchDecoder(decoder, weights, 0), List.of(group), ends, cancelled)
+                    .map(group -> generateBatch(new TorchDecoder(decoder, weights, 0), List.of(group), stopIds, cancelled)
                             .get(0))
                     .toList();
         }
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
-        int together = RolloutRule.groups(setup.model(), setup.train(), settings, groups.size());
+        int groupsPerBatch = RolloutRule.groups(setup.model(), setup.train(), settings, groups.size());
         List<List<Answer>> answers = new ArrayList<>();
-        for (int first = 0; first < groups.size(); first += together) {
-            List<Group> some = groups.subList(first, Math.min(groups.size(), first + together));
+        for (int first = 0; first < groups.size(); first += groupsPerBatch) {
+            List<Group> batchGroups = groups.subList(first, Math.min(groups.size(), first + groupsPerBatch));
             if (RolloutRule.usesCpuDecoder(setup.model(), setup.train()) && KernelChoice.hasFma()) {
-                answers.addAll(inBatch(new VectorDecoder(model(weights), 0), some, ends, cancelled));
+                answers.addAll(generateBatch(new VectorDecoder(model(weights), 0), batchGroups, stopIds, cancelled));
                 continue;
             }
-            try (RolloutBatch batch = new RolloutBatch(decoder, weights, settings.newTokens(), ends, cancelled)) {
-                answers.addAll(batch.generate(some));
+            try (RolloutBatch batch = new RolloutBatch(decoder, weights, settings.newTokens(), stopIds, cancelled)) {
+                answers.addAll(batch.generate(batchGroups));
             }
         }
         return answers;
@@ -124,26 +124,26 @@ final class Rollouts implements AutoCloseable {
         }
     }
 
-    private List<List<Answer>> inBatch(
-            Decoder<?> with, List<Group> groups, Set<Integer> ends, BooleanSupplier cancelled) {
-        int most = setup.objective().grpo().newTokens();
-        int rows = groups.stream().mapToInt(group -> group.draws.size()).sum();
-        List<List<Written>> written = new ArrayList<>();
-        try (BatchGenerator<?> generator = new BatchGenerator<>(with, rows)) {
+    private List<List<Answer>> generateBatch(
+            Decoder<?> batchDecoder, List<Group> groups, Set<Integer> stopIds, BooleanSupplier cancelled) {
+        int maxNewTokens = setup.objective().grpo().newTokens();
+        int rows = groups.stream().mapToInt(group -> group.samplings.size()).sum();
+        List<List<Written>> collectors = new ArrayList<>();
+        try (BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, rows)) {
             for (Group group : groups) {
-                List<Written> own =
-                        Stream.generate(Written::new).limit(group.draws.size()).toList();
-                for (int i = 0; i < own.size(); i++) {
+                List<Written> groupCollectors =
+                        Stream.generate(Written::new).limit(group.samplings.size()).toList();
+                for (int i = 0; i < groupCollectors.size(); i++) {
                     generator.begin(
-                            group.prompt, new Generator.Request(most, group.draws.get(i), ends), own.get(i), cancelled);
+                            group.prompt, new Generator.Request(maxNewTokens, group.samplings.get(i), stopIds), groupCollectors.get(i), cancelled);
                 }
-                written.add(own);
+                collectors.add(groupCollectors);
             }
             while (generator.open() > 0) {
                 generator.advance();
             }
         }
-        return written.stream()
+        return collectors.stream()
                 .map(group -> group.stream().map(Written::answer).toList())
                 .toList();
     }
@@ -168,8 +168,8 @@ final class Rollouts implements AutoCloseable {
         }
 
         @Override
-        public void onEnd(Completion.End how) {
-            ended = how == Completion.End.STOP_TOKEN;
+        public void onEnd(Completion.End reason) {
+            ended = reason == Completion.End.STOP_TOKEN;
         }
 
         @Override

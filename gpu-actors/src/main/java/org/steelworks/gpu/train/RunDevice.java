@@ -83,16 +83,16 @@ public final class RunDevice implements AutoCloseable {
     private final int validationSequences;
     private final int ignoreIndex;
     /** Whether samples are rows of marked tokens. */
-    private final boolean rows;
+    private final boolean markedTokens;
     /** The run's initial weights if it needs a reference model or a LoRA base, otherwise null. */
     private final ReferenceWeights reference;
     /** Null unless the objective is DPO. */
-    private DpoWork pairs;
+    private DpoWork dpo;
 
     /** Null unless the objective is GRPO. */
-    private GrpoWork answers;
+    private GrpoWork grpo;
 
-    private final RewardFunction judge;
+    private final RewardFunction rewardFunction;
     private volatile AnswerListener listener = AnswerListener.NONE;
 
     private final CausalLmLoss validationLoss;
@@ -100,7 +100,7 @@ public final class RunDevice implements AutoCloseable {
     private final KernelLibrary compute;
     private final TrainSpec.Precision precision;
     /** Kernels that were opened for this run alone; null if there are none. */
-    private KernelLibrary owned;
+    private KernelLibrary ownedKernels;
 
     /**
      * Opens a run on the device named in its recipe. See {@link #RunDevice the constructor}.
@@ -109,18 +109,18 @@ public final class RunDevice implements AutoCloseable {
      * @throws DeviceMissingException if the device is missing or cannot compute this run
      */
     public static RunDevice open(
-            KernelLibrary host, RunSetup setup, StateSource source, BufferSource gradients, RewardFunction judge) {
+            KernelLibrary host, RunSetup setup, StateSource source, BufferSource gradients, RewardFunction rewardFunction) {
         Placement placement = Placement.of(setup.train().device());
         if (placement == host.memory().placement()) {
-            return new RunDevice(host, host, setup, source, gradients, judge);
+            return new RunDevice(host, host, setup, source, gradients, rewardFunction);
         }
         if (placement == Placement.CUDA) {
             requireGpuMemory(setup);
         }
         KernelLibrary compute = KernelLibrary.open(placement);
         try {
-            RunDevice device = new RunDevice(host, compute, setup, source, gradients, judge);
-            device.owned = compute;
+            RunDevice device = new RunDevice(host, compute, setup, source, gradients, rewardFunction);
+            device.ownedKernels = compute;
             return device;
         } catch (RuntimeException e) {
             compute.close();
@@ -129,16 +129,16 @@ public final class RunDevice implements AutoCloseable {
     }
 
     private static void requireGpuMemory(RunSetup setup) {
-        int rows = SteelDecoder.headChunkRows(setup.model().vocabSize(), TrainSpec.Device.CUDA);
+        int chunkRows = SteelDecoder.headChunkRows(setup.model().vocabSize(), TrainSpec.Device.CUDA);
         new TrainingFit(
                         ParameterTable.of(setup.model()),
                         setup.train(),
                         setup.sequenceLength(),
                         setup.objective(),
-                        rows)
+                        chunkRows)
                 .refusal(GpuProbe.require(), 0)
-                .ifPresent(why -> {
-                    throw new DeviceMissingException(why);
+                .ifPresent(reason -> {
+                    throw new DeviceMissingException(reason);
                 });
     }
 
@@ -148,7 +148,7 @@ public final class RunDevice implements AutoCloseable {
      * @param host the CPU kernels, for the optimizer and gradient conversion
      * @param compute the kernels for forward and backward passes, which may be {@code host}
      * @param gradients allocates the gradients sent to peers and the memory shared by a machine's workers
-     * @param judge the reward function, which is closed with this object, or null if the run has no rollouts
+     * @param rewardFunction the reward function, which is closed with this object, or null if the run has no rollouts
      */
     public RunDevice(
             KernelLibrary host,
@@ -156,7 +156,7 @@ public final class RunDevice implements AutoCloseable {
             RunSetup setup,
             StateSource source,
             BufferSource gradients,
-            RewardFunction judge) {
+            RewardFunction rewardFunction) {
         TrainSpec train = setup.train();
         ParameterTable table = ParameterTable.of(setup.model());
         BucketPlan buckets = BucketPlan.of(table);
@@ -166,15 +166,15 @@ public final class RunDevice implements AutoCloseable {
         this.narrowing = new WeightNarrowing(host);
         this.memory = new RunMemory(table, train.precision());
         this.pages = HostPages.of(compute.memory().placement());
-        memory.computeWeights().buffers().forEach(pages::lock);
+        memory.computeWeights().buffers().forEach(pages::pin);
         DType sums = train.reduceDtype().dtype();
         this.widening = new GradientWidening(host, sums);
-        this.roots = new RootMemory(buckets, sums, pages.locking(gradients));
+        this.roots = new RootMemory(buckets, sums, pages.pinning(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
         this.pins = new SnapshotPins(memory, SNAPSHOT_POOL);
         this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic());
         this.weights = decoder.mirror(memory.computeWeights());
-        this.judge = judge;
+        this.rewardFunction = rewardFunction;
         this.reference = setup.needsStart() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
         this.leaves = new LeafComputation(pool(setup), weights, roots, setup, work(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
@@ -187,8 +187,8 @@ public final class RunDevice implements AutoCloseable {
         this.source = source;
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
-        this.rows = setup.objective() != null;
-        this.validationLoss = CausalLmLoss.validation(train, rows ? MicroBatch.NOT_LEARNT : MicroBatch.NONE);
+        this.markedTokens = setup.objective() != null;
+        this.validationLoss = CausalLmLoss.validation(train, markedTokens ? MicroBatch.IGNORE_INDEX : MicroBatch.NONE);
     }
 
     /** The fingerprint that {@link #open} would give, without the run's memory. */
@@ -224,12 +224,12 @@ public final class RunDevice implements AutoCloseable {
         ParameterTable table = decoder.table();
         TrainSpec train = setup.train();
         long free = compute.memory().freeBytes();
-        int rows = SteelDecoder.headChunkRows(setup.model().vocabSize(), train.device());
+        int chunkRows = SteelDecoder.headChunkRows(setup.model().vocabSize(), train.device());
         return new GradientPool(
                 decoder,
                 roots,
-                new SumTransfer(compute, table, roots.dtype(), pages.locking(BufferSource.PRIVATE)),
-                count -> DevicePlan.of(table, train, count, setup.sequenceLength(), setup.objective(), rows, free)
+                new SumTransfer(compute, table, roots.dtype(), pages.pinning(BufferSource.PRIVATE)),
+                count -> DevicePlan.of(table, train, count, setup.sequenceLength(), setup.objective(), chunkRows, free)
                         .sumsOnHost());
     }
 
@@ -238,26 +238,26 @@ public final class RunDevice implements AutoCloseable {
         if (setup.objective() == null) {
             return nextToken.get();
         }
-        Supplier<DeviceVectors> start = setup.objective().needsStart() ? reference::weights : null;
+        Supplier<DeviceVectors> referenceWeights = setup.objective().needsStartingWeights() ? reference::weights : null;
         return setup.objective()
                 .method()
-                .match(sft -> nextToken.get(), dpo -> dpoWork(setup, start), grpo -> grpoWork(setup, start));
+                .match(sft -> nextToken.get(), dpo -> dpoWork(setup, referenceWeights), grpo -> grpoWork(setup, referenceWeights));
     }
 
-    private LeafWork dpoWork(RunSetup setup, Supplier<DeviceVectors> start) {
-        this.pairs = new DpoWork(decoder, setup, start);
-        return pairs;
+    private LeafWork dpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
+        this.dpo = new DpoWork(decoder, setup, referenceWeights);
+        return dpo;
     }
 
-    private LeafWork grpoWork(RunSetup setup, Supplier<DeviceVectors> start) {
+    private LeafWork grpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
         Rollouts rollouts = new Rollouts(decoder, setup, compute.threads());
-        this.answers = new GrpoWork(decoder, setup, rollouts, judge, start, prompt -> listener.answered(prompt));
-        return answers;
+        this.grpo = new GrpoWork(decoder, setup, rollouts, rewardFunction, referenceWeights, prompt -> listener.onAnswered(prompt));
+        return grpo;
     }
 
     /** Sets the listener for rollouts. Thread-safe. */
-    public void listen(AnswerListener to) {
-        this.listener = to;
+    public void setAnswerListener(AnswerListener answerListener) {
+        this.listener = answerListener;
     }
 
     public RunMemory memory() {
@@ -307,15 +307,15 @@ public final class RunDevice implements AutoCloseable {
      */
     public double validationLoss(int[] blocks, BooleanSupplier cancelled) {
         loadReference();
-        if (pairs != null) {
+        if (dpo != null) {
             weights.load();
-            return pairs.loss(blocks, weights, cancelled);
+            return dpo.loss(blocks, weights, cancelled);
         }
-        if (answers != null) {
+        if (grpo != null) {
             weights.load();
-            return answers.reward(blocks, weights, cancelled);
+            return grpo.reward(blocks, weights, cancelled);
         }
-        MicroBatch batch = rows
+        MicroBatch batch = markedTokens
                 ? MicroBatch.ofRows(blocks, validationSequences)
                 : MicroBatch.ofBlocks(blocks, validationSequences, blocks.length / validationSequences - 1);
         weights.load();
@@ -325,29 +325,29 @@ public final class RunDevice implements AutoCloseable {
     /**
      * Scores one sample without changing the weights. Overwrites the last step's gradient.
      *
-     * @param number the sample's index in the run
+     * @param sampleIndex the sample's index in the run
      */
-    public SampleScore score(long number, int[] sample) {
+    public SampleScore score(long sampleIndex, int[] sample) {
         reduced.drop();
         loadReference();
         weights.load();
-        return leaves.score(number, sample, tokenLosses(sample));
+        return leaves.score(sampleIndex, sample, tokenLosses(sample));
     }
 
     private float[] tokenLosses(int[] sample) {
         float[] losses = new float[sample.length];
-        if (answers != null) {
+        if (grpo != null) {
             return losses;
         }
-        int count = pairs == null ? 1 : 2;
-        int[] tokens = pairs == null ? sample : PairSample.rows(sample, 1);
+        int count = dpo == null ? 1 : 2;
+        int[] tokens = dpo == null ? sample : PairSample.rows(sample, 1);
         int width = tokens.length / count;
-        MicroBatch batch = rows ? MicroBatch.ofRows(tokens, count) : MicroBatch.ofBlocks(tokens, 1, width - 1);
-        TokenObjective.Seen seen = decoder.seen(batch, weights, () -> false);
-        for (int i = 0; i < count * seen.length(); i++) {
-            int target = i / seen.length() * width + i % seen.length() + 1;
-            if (seen.learnt()[i] && tokens[target] != ignoreIndex) {
-                losses[target] = -seen.logProbs()[i];
+        MicroBatch batch = markedTokens ? MicroBatch.ofRows(tokens, count) : MicroBatch.ofBlocks(tokens, 1, width - 1);
+        TokenObjective.Seen scores = decoder.tokenScores(batch, weights, () -> false);
+        for (int i = 0; i < count * scores.length(); i++) {
+            int target = i / scores.length() * width + i % scores.length() + 1;
+            if (scores.unmasked()[i] && tokens[target] != ignoreIndex) {
+                losses[target] = -scores.logProbs()[i];
             }
         }
         return losses;
@@ -371,13 +371,13 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /** Finishes a bucket's tree into its reduced gradient; see {@link BucketReducer#reduce}. */
-    public Optional<BucketReducer.Reduced> reduce(int bucket, List<ExchangePlan.Root> roots, int me) {
-        return reducer.reduce(bucket, roots, me);
+    public Optional<BucketReducer.Reduced> reduce(int bucket, List<ExchangePlan.Root> roots, int self) {
+        return reducer.reduce(bucket, roots, self);
     }
 
     /** Adds up roots of this machine; see {@link BucketReducer#sum}. */
-    public boolean sum(int bucket, ExchangePlan.Sum sum, int me) {
-        return reducer.sum(bucket, sum, me);
+    public boolean sum(int bucket, ExchangePlan.Sum sum, int self) {
+        return reducer.sum(bucket, sum, self);
     }
 
     /**
@@ -388,7 +388,7 @@ public final class RunDevice implements AutoCloseable {
      *     undefined.
      */
     public BitSet apply(Decision decision, int[] buckets, IntConsumer updated) throws InterruptedException {
-        weights.stale();
+        weights.markStale();
         BitSet lost = new BitSet();
         if (!decision.apply()) {
             Arrays.stream(buckets).forEach(updated);
@@ -399,7 +399,7 @@ public final class RunDevice implements AutoCloseable {
         for (int b : buckets) {
             pins.beforeUpdate(b);
             AdamW.BucketState state = new AdamW.BucketState(
-                    memory.weight(b), widening.widen(reduced.bytes(b)), memory.moment(b), memory.square(b));
+                    memory.weight(b), widening.widen(reduced.bytes(b)), memory.firstMoment(b), memory.secondMoment(b));
             adamW.apply(state, step, decay.runs(b));
             narrow(b);
             if (reduced.intact(b)) {
@@ -413,7 +413,7 @@ public final class RunDevice implements AutoCloseable {
 
     /** Refreshes a bucket's bf16 compute weights from its master weights, if it has a separate copy. */
     private void narrow(int bucket) {
-        if (memory.narrowed(bucket)) {
+        if (memory.hasBf16Copy(bucket)) {
             narrowing.narrow(memory.computeWeight(bucket), memory.weight(bucket));
         }
     }
@@ -429,17 +429,17 @@ public final class RunDevice implements AutoCloseable {
 
     /** Makes a GPU reload the compute weights before their next use, because peers may replace them in host memory. */
     public void invalidateWeights() {
-        weights.stale();
+        weights.markStale();
     }
 
     /** Loads a bucket's full state, or only its compute weights, from a base. */
-    public void load(Base base, int bucket, boolean state) throws IOException {
-        weights.stale();
+    public void load(Base base, int bucket, boolean fullState) throws IOException {
+        weights.markStale();
         Bucket range = memory.buckets().bucket(bucket);
-        if (state) {
-            source.read(base, range, memory.weight(bucket), memory.moment(bucket), memory.square(bucket));
+        if (fullState) {
+            source.read(base, range, memory.weight(bucket), memory.firstMoment(bucket), memory.secondMoment(bucket));
             narrow(bucket);
-        } else if (memory.narrowed(bucket)) {
+        } else if (memory.hasBf16Copy(bucket)) {
             ByteBuffer weights = AlignedBuffers.allocate(DType.F32, range.length());
             source.read(base, range, weights.duplicate().order(weights.order()), null, null);
             narrowing.narrow(memory.computeWeight(bucket), weights);
@@ -457,16 +457,16 @@ public final class RunDevice implements AutoCloseable {
         if (reference != null) {
             reference.close();
         }
-        if (answers != null) {
-            answers.rollouts().close();
+        if (grpo != null) {
+            grpo.rollouts().close();
         }
-        if (judge != null) {
-            judge.close();
+        if (rewardFunction != null) {
+            rewardFunction.close();
         }
         decoder.close();
         pages.close();
-        if (owned != null) {
-            owned.close();
+        if (ownedKernels != null) {
+            ownedKernels.close();
         }
     }
 }

@@ -14,23 +14,23 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implements LeafWork {
     @Override
     public MicroBatchLoss run(
-            long[] numbers,
+            long[] sampleIndices,
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,
             SectionListener listener,
             BooleanSupplier cancelled) {
-        int batch = numbers.length;
-        boolean examples = setup.objective() != null;
-        MicroBatch rows = examples
+        int batch = sampleIndices.length;
+        boolean isSft = setup.objective() != null;
+        MicroBatch rows = isSft
                 ? MicroBatch.ofRows(samples, batch)
                 : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
         // runs without an adapter keep their padding, so that their stored steps stay bit-exact
-        if (examples && setup.model().hasLora() && !decoder.mixesPositions()) {
+        if (isSft && setup.model().hasLora() && !decoder.mixesPositions()) {
             rows = rows.joined();
         }
-        MicroBatchLoss found = decoder.forwardBackward(
+        MicroBatchLoss result = decoder.forwardBackward(
                 rows, weights, loss, target, setup.train().recomputeLayers(), listener, cancelled);
-        return examples ? found.with(new double[] {found.targets()}) : found;
+        return isSft ? result.with(new double[] {result.targets()}) : result;
     }
 }

@@ -49,24 +49,24 @@ public final class TrainStep {
      * @param tokens returns the tokens of a leaf
      */
     public Decision run(long step, long appliedBefore, IntFunction<int[]> tokens) throws InterruptedException {
-        LeafRange all = new LeafRange(0, spec.leaves());
-        LeafSums leaves = device.compute(step, all, tokens, () -> false, RootListener.NONE);
-        List<ExchangePlan.Root> gathered = ExchangePlan.roots(new LeafTree(spec.leaves()), List.of(all));
+        LeafRange allLeaves = new LeafRange(0, spec.leaves());
+        LeafSums leaves = device.compute(step, allLeaves, tokens, () -> false, RootListener.NONE);
+        List<ExchangePlan.Root> gathered = ExchangePlan.roots(new LeafTree(spec.leaves()), List.of(allLeaves));
         double[] squares = new double[buckets.length];
         Digest128[] digests = new Digest128[buckets.length];
         for (int bucket : buckets) {
             BucketReducer.Reduced reduced = device.reduce(bucket, gathered, 0).orElseThrow();
-            squares[bucket] = reduced.square();
+            squares[bucket] = reduced.sumOfSquares();
             digests[bucket] = reduced.digest();
         }
-        Prepared whole =
+        Prepared prepared =
                 new Prepared(step, buckets, squares, digests, 0, leaves, new Digest128[0], ValidationLosses.NONE);
         Decision decision =
-                outcomes.decide(step, appliedBefore, false, List.of(whole)).decision();
+                outcomes.decide(step, appliedBefore, false, List.of(prepared)).decision();
         if (!device.apply(decision, buckets, bucket -> {}).isEmpty()) {
             throw new IllegalStateException("step " + step + " lost a locally computed gradient");
         }
-        boolean due = step % spec.weightsDigestEvery() == 0;
-        return due ? decision.withWeightsDigest(spec.digestFold().apply(device.digestWeights(buckets))) : decision;
+        boolean digestDue = step % spec.weightsDigestEvery() == 0;
+        return digestDue ? decision.withWeightsDigest(spec.digestFold().apply(device.digestWeights(buckets))) : decision;
     }
 }

@@ -27,21 +27,21 @@ final class Activations {
 
     void add(int row, Activations other) {
         float[] sums = values;
-        float[] more = other.values;
+        float[] addends = other.values;
         for (int i = row * stride; i < row * stride + width; i++) {
-            sums[i] += more[i];
+            sums[i] += addends[i];
         }
     }
 
     /** RMSNorm of {@code gain.length} numbers. The two ranges may be the same. */
-    static void norm(float[] from, int at, float[] gain, double epsilon, float[] into, int to) {
+    static void norm(float[] from, int fromOffset, float[] gain, double epsilon, float[] into, int intoOffset) {
         double squares = 0;
         for (int i = 0; i < gain.length; i++) {
-            squares += (double) from[at + i] * from[at + i];
+            squares += (double) from[fromOffset + i] * from[fromOffset + i];
         }
         float factor = (float) (1 / Math.sqrt(squares / gain.length + epsilon));
         for (int i = 0; i < gain.length; i++) {
-            into[to + i] = from[at + i] * factor * gain[i];
+            into[intoOffset + i] = from[fromOffset + i] * factor * gain[i];
         }
     }
 }

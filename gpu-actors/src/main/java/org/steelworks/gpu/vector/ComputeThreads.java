@@ -67,21 +67,21 @@ final class ComputeThreads implements AutoCloseable {
 
     /** Returns when all tasks are done. */
     void run(int count, Task task) {
-        Round mine = new Round(task, count);
+        Round current = new Round(task, count);
         if (count > 1) {
-            round = mine;
+            round = current;
             if (sleeping.get() > 0) {
                 helpers.forEach(LockSupport::unpark);
             }
         }
-        mine.work(0);
-        for (int spins = 1; mine.done.get() < count; spins++) {
+        current.work(0);
+        for (int spins = 1; current.done.get() < count; spins++) {
             pause(spins);
         }
-        if (mine.failure instanceof RuntimeException e) {
+        if (current.failure instanceof RuntimeException e) {
             throw e;
         }
-        if (mine.failure instanceof Error e) {
+        if (current.failure instanceof Error e) {
             throw e;
         }
     }

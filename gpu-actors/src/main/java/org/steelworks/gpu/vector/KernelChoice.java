@@ -59,12 +59,12 @@ public final class KernelChoice {
     }
 
     /** Returns the best kernels available without waiting. The first call for a format starts its warm-up. */
-    static Kernels now(WeightFormat format) {
+    static Kernels current(WeightFormat format) {
         return vector(format).getNow(new ScalarKernels(format));
     }
 
     /** Waits for the warm-up, which takes about a second. */
-    static Kernels best(WeightFormat format) {
+    static Kernels awaitBest(WeightFormat format) {
         return vector(format).join();
     }
 

@@ -24,26 +24,26 @@ interface Kernels {
     /** The maximum number of rows for {@link #tile}. */
     int tileRows();
 
-    /** Multiplies up to {@link #tileRows} rows with the panel that starts at word {@code at}. */
+    /** Multiplies up to {@link #tileRows} rows with the panel that starts at word {@code offset}. */
     void tile(
-            int[] panel, int at, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride);
+            int[] panel, int offset, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride);
 
     /** Multiplies one row with two panels. They may be the same, with the same outputs. */
-    void pair(int[] first, int[] second, int at, int inputs, float[] x, int x0, float[] y, int y0, int y1);
+    void pair(int[] first, int[] second, int offset, int inputs, float[] x, int x0, float[] y, int y0, int y1);
 
     /** {@code y = exp((x - shift) * scale)} for a multiple of 16 numbers, within two units in the last place. */
     void exp(float[] x, int from, int count, float shift, float scale, float[] y, int to);
 
     /** Multiplies any number of rows with a panel. */
     default void multiply(
-            int[] panel, int at, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
+            int[] panel, int offset, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
         for (int row = 0; row < rows; row += tileRows()) {
             int count = Math.min(tileRows(), rows - row);
             int to = y0 + row * yStride;
             if (count == 1) {
-                pair(panel, panel, at, inputs, x, x0 + row * xStride, y, to, to);
+                pair(panel, panel, offset, inputs, x, x0 + row * xStride, y, to, to);
             } else {
-                tile(panel, at, inputs, x, x0 + row * xStride, xStride, count, y, to, yStride);
+                tile(panel, offset, inputs, x, x0 + row * xStride, xStride, count, y, to, yStride);
             }
         }
     }

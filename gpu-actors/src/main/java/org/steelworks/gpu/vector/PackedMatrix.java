@@ -96,11 +96,11 @@ final class PackedMatrix {
     }
 
     /** Copies the weights of one output, as an embedding lookup. */
-    void row(int output, float[] into, int at) {
+    void row(int output, float[] into, int offset) {
         int[] panel = panels[output / Kernels.PANEL];
         float scale = scales == null ? 1 : scales[output];
         for (int k = 0; k < inputs; k++) {
-            into[at + k] = format.weight(panel, k * format.words + output % 16, output / 16 % 4) * scale;
+            into[offset + k] = format.weight(panel, k * format.words + output % 16, output / 16 % 4) * scale;
         }
     }
 
@@ -114,14 +114,14 @@ final class PackedMatrix {
         multiply(task, x, xStride, rows, y, false);
     }
 
-    /** @param adding whether the product is added to {@code y}, which int8 does not allow */
-    void multiply(int task, float[] x, int xStride, int rows, float[] y, boolean adding) {
-        Kernels kernels = KernelChoice.now(format);
+    /** @param accumulate whether the product is added to {@code y}, which int8 does not allow */
+    void multiply(int task, float[] x, int xStride, int rows, float[] y, boolean accumulate) {
+        Kernels kernels = KernelChoice.current(format);
         int stride = panels.length * Kernels.PANEL;
         if (rows == 1) {
             int first = 2 * task;
             int second = Math.min(first + 1, panels.length - 1);
-            if (!adding) {
+            if (!accumulate) {
                 Arrays.fill(y, first * Kernels.PANEL, (second + 1) * Kernels.PANEL, 0);
             }
             kernels.pair(
@@ -133,7 +133,7 @@ final class PackedMatrix {
         int output = task / blocks * Kernels.PANEL;
         int from = task % blocks * BLOCK_ROWS;
         int to = Math.min(rows, from + BLOCK_ROWS);
-        for (int row = from; !adding && row < to; row++) {
+        for (int row = from; !accumulate && row < to; row++) {
             Arrays.fill(y, row * stride + output, row * stride + output + Kernels.PANEL, 0);
         }
         kernels.multiply(

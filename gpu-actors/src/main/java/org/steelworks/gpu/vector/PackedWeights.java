@@ -87,7 +87,7 @@ public final class PackedWeights {
 
     /** Reads every weight once, in the table's order. A later call reuses the memory. */
     public void fill(Source source) throws IOException {
-        int most = Math.max(
+        int scratchLength = Math.max(
                 Kernels.PANEL
                         * matrices.values().stream()
                                 .mapToInt(matrix -> matrix.inputs)
@@ -97,9 +97,9 @@ public final class PackedWeights {
                         .mapToInt(vector -> vector.length)
                         .max()
                         .orElse(0));
-        ByteBuffer bytes = ByteBuffer.allocate(most * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        float[] rows = new float[most];
-        KernelChoice.now(WeightFormat.FP32);
+        ByteBuffer bytes = ByteBuffer.allocate(scratchLength * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        float[] rows = new float[scratchLength];
+        KernelChoice.current(WeightFormat.FP32);
         for (Parameter parameter : table.parameters()) {
             PackedMatrix matrix = matrices.get(parameter.name());
             int width = matrix == null ? (int) parameter.length() : matrix.inputs;
@@ -113,7 +113,7 @@ public final class PackedWeights {
                 matrix.fill(reader, rows);
                 DeviceProgress.advance();
                 // the warm-up runs while the other weights are read
-                KernelChoice.now(matrix.format());
+                KernelChoice.current(matrix.format());
             }
         }
         if (table.elements() > SMALL_MODEL) {
@@ -123,8 +123,8 @@ public final class PackedWeights {
 
     /** Returns when the kernels for these weights have their full speed. */
     public void awaitVectorKernels() {
-        KernelChoice.best(WeightFormat.FP32);
-        matrices.values().forEach(matrix -> KernelChoice.best(matrix.format()));
+        KernelChoice.awaitBest(WeightFormat.FP32);
+        matrices.values().forEach(matrix -> KernelChoice.awaitBest(matrix.format()));
     }
 
     public ModelSpec spec() {

@@ -14,7 +14,7 @@ final class PagedAttention {
     private final float scale;
     private final float[] queries;
     private final float[] sums;
-    private final float[] mixed;
+    private final float[] outputs;
     private float[] scores = {};
 
     PagedAttention(AttentionSpec spec) {
@@ -24,19 +24,19 @@ final class PagedAttention {
         this.scale = (float) (1 / Math.sqrt(headSize));
         this.queries = new float[TOKENS * group * headSize];
         this.sums = new float[TOKENS * group];
-        this.mixed = new float[TOKENS * group * paddedHead];
+        this.outputs = new float[TOKENS * group * paddedHead];
     }
 
     /**
      * Replaces the queries of one KV head's group with their attention outputs.
      *
      * @param position the first token's position. The cache must already hold the keys and values of all the tokens.
-     * @param at the offset of the first token's row in {@code heads}
+     * @param offset the offset of the first token's row in {@code heads}
      */
-    void attend(PagedCache cache, int layer, int keyHead, int position, int tokens, float[] heads, int at, int stride) {
-        Kernels kernels = KernelChoice.now(WeightFormat.FP32);
+    void attend(PagedCache cache, int layer, int keyHead, int position, int tokens, float[] heads, int offset, int stride) {
+        Kernels kernels = KernelChoice.current(WeightFormat.FP32);
         int rows = tokens * group;
-        int first = at + keyHead * group * headSize;
+        int first = offset + keyHead * group * headSize;
         int length = position + tokens;
         int width = PackedMatrix.padded(length);
         if (scores.length < rows * width) {
@@ -55,19 +55,19 @@ final class PagedAttention {
             Arrays.fill(scores, row * width + position + row / group + 1, (row + 1) * width, Float.NEGATIVE_INFINITY);
             sums[row] = exponentiate(kernels, row * width, width);
         }
-        Arrays.fill(mixed, 0);
+        Arrays.fill(outputs, 0);
         for (int from = 0; from < length; from += PagedCache.PAGE) {
             int[] page = cache.page(from / PagedCache.PAGE, layer);
             int positions = Math.min(PagedCache.PAGE, length - from);
             for (int e = 0; e < headSize; e += Kernels.PANEL) {
                 int values = cache.valuesAt(keyHead, e / Kernels.PANEL);
-                kernels.multiply(page, values, positions, scores, from, width, rows, mixed, e, paddedHead);
+                kernels.multiply(page, values, positions, scores, from, width, rows, outputs, e, paddedHead);
             }
         }
         for (int row = 0; row < rows; row++) {
             int to = first + row / group * stride + row % group * headSize;
             for (int e = 0; e < headSize; e++) {
-                heads[to + e] = mixed[row * paddedHead + e] / sums[row];
+                heads[to + e] = outputs[row * paddedHead + e] / sums[row];
             }
         }
     }

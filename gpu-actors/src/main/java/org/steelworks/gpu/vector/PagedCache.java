@@ -44,13 +44,13 @@ public final class PagedCache {
     }
 
     /** The number of leading tokens that equal those of {@code ids}. */
-    public int common(int[] ids) {
-        int differs = Arrays.mismatch(tokens, 0, length, ids, 0, ids.length);
-        return differs < 0 ? length : differs;
+    public int commonPrefixLength(int[] ids) {
+        int mismatch = Arrays.mismatch(tokens, 0, length, ids, 0, ids.length);
+        return mismatch < 0 ? length : mismatch;
     }
 
     /** Replaces the content with the first positions of another sequence. */
-    public void take(PagedCache from, int positions) {
+    public void copyPrefix(PagedCache from, int positions) {
         pages.clear();
         pages.addAll(from.pages.subList(0, positions / PAGE));
         if (positions % PAGE != 0) {

@@ -14,27 +14,27 @@ record ScalarKernels(WeightFormat format) implements Kernels {
 
     @Override
     public void tile(
-            int[] panel, int at, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
-        row(panel, at, inputs, x, x0, y, y0);
+            int[] panel, int offset, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
+        row(panel, offset, inputs, x, x0, y, y0);
     }
 
     @Override
-    public void pair(int[] first, int[] second, int at, int inputs, float[] x, int x0, float[] y, int y0, int y1) {
-        row(first, at, inputs, x, x0, y, y0);
+    public void pair(int[] first, int[] second, int offset, int inputs, float[] x, int x0, float[] y, int y0, int y1) {
+        row(first, offset, inputs, x, x0, y, y0);
         if (y1 != y0) {
-            row(second, at, inputs, x, x0, y, y1);
+            row(second, offset, inputs, x, x0, y, y1);
         }
     }
 
     /** Interleaves four FMA chains to hide their latency. */
-    private void row(int[] panel, int at, int inputs, float[] x, int x0, float[] y, int y0) {
+    private void row(int[] panel, int offset, int inputs, float[] x, int x0, float[] y, int y0) {
         int words = format.words;
         for (int lane = 0; lane < 16; lane++) {
             float a = y[y0 + lane];
             float b = y[y0 + lane + 16];
             float c = y[y0 + lane + 32];
             float d = y[y0 + lane + 48];
-            for (int k = 0, word = at + lane; k < inputs; k++, word += words) {
+            for (int k = 0, word = offset + lane; k < inputs; k++, word += words) {
                 float input = x[x0 + k];
                 if (words == PANEL) {
                     a = Math.fma(Float.intBitsToFloat(panel[word]), input, a);

@@ -37,7 +37,7 @@ final class SimdKernels implements Kernels {
 
     @Override
     public void tile(
-            int[] panel, int at, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
+            int[] panel, int offset, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
         // Rows beyond the last one repeat it.
         int x1 = x0 + Math.min(1, rows - 1) * xStride;
         int y1 = y0 + Math.min(1, rows - 1) * yStride;
@@ -63,7 +63,7 @@ final class SimdKernels implements Kernels {
             FloatVector d2 = FloatVector.fromArray(FLOATS, y, y3 + lane + 32);
             FloatVector d3 = FloatVector.fromArray(FLOATS, y, y3 + lane + 48);
             for (int k = 0; k < inputs; k++) {
-                int word = at + lane + k * WORDS;
+                int word = offset + lane + k * WORDS;
                 FloatVector w0;
                 FloatVector w1;
                 FloatVector w2;
@@ -131,7 +131,7 @@ final class SimdKernels implements Kernels {
     }
 
     @Override
-    public void pair(int[] first, int[] second, int at, int inputs, float[] x, int x0, float[] y, int y0, int y1) {
+    public void pair(int[] first, int[] second, int offset, int inputs, float[] x, int x0, float[] y, int y0, int y1) {
         for (int lane = 0; lane < 16; lane += LANES) {
             FloatVector a0 = FloatVector.fromArray(FLOATS, y, y0 + lane);
             FloatVector a1 = FloatVector.fromArray(FLOATS, y, y0 + lane + 16);
@@ -142,7 +142,7 @@ final class SimdKernels implements Kernels {
             FloatVector b2 = FloatVector.fromArray(FLOATS, y, y1 + lane + 32);
             FloatVector b3 = FloatVector.fromArray(FLOATS, y, y1 + lane + 48);
             for (int k = 0; k < inputs; k++) {
-                int word = at + lane + k * WORDS;
+                int word = offset + lane + k * WORDS;
                 FloatVector input = FloatVector.broadcast(FLOATS, x[x0 + k]);
                 FloatVector v0;
                 FloatVector v1;

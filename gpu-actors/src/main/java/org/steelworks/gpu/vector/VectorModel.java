@@ -41,7 +41,7 @@ public final class VectorModel implements AutoCloseable {
             float[] queryGain,
             float[] keyGain,
             Linear output,
-            float[] middleGain,
+            float[] postAttentionGain,
             List<Linear> inner,
             Linear down) {}
 
@@ -58,7 +58,7 @@ public final class VectorModel implements AutoCloseable {
     private final float[] frequencies;
     private final Activations hidden;
     private final Activations normed;
-    private final Activations added;
+    private final Activations branchOutput;
     private final Activations query;
     private final Activations key;
     private final Activations value;
@@ -84,7 +84,7 @@ public final class VectorModel implements AutoCloseable {
         this.frequencies = RotaryFrequencies.of(spec.rope(), spec.attention().headSize());
         this.hidden = new Activations(spec.hiddenSize());
         this.normed = new Activations(spec.hiddenSize());
-        this.added = new Activations(spec.hiddenSize());
+        this.branchOutput = new Activations(spec.hiddenSize());
         this.query = new Activations(spec.attention().queryWidth());
         this.key = new Activations(spec.attention().kvWidth());
         this.value = new Activations(spec.attention().kvWidth());
@@ -101,8 +101,8 @@ public final class VectorModel implements AutoCloseable {
         this.threads = new ComputeThreads(threads);
     }
 
-    private Layer layer(int number) {
-        String layer = "model.layers." + number + ".";
+    private Layer layer(int layerIndex) {
+        String layer = "model.layers." + layerIndex + ".";
         return new Layer(
                 weights.vector(layer + "input_layernorm.weight"),
                 List.of(
@@ -111,10 +111,10 @@ public final class VectorModel implements AutoCloseable {
                         linear(layer + "self_attn.v_proj", value)),
                 weights.vector(layer + "self_attn.q_norm.weight"),
                 weights.vector(layer + "self_attn.k_norm.weight"),
-                linear(layer + "self_attn.o_proj", added),
+                linear(layer + "self_attn.o_proj", branchOutput),
                 weights.vector(layer + "post_attention_layernorm.weight"),
                 List.of(linear(layer + "mlp.gate_proj", gate), linear(layer + "mlp.up_proj", up)),
-                linear(layer + "mlp.down_proj", added));
+                linear(layer + "mlp.down_proj", branchOutput));
     }
 
     private Linear linear(String name, Activations out) {
@@ -132,7 +132,7 @@ public final class VectorModel implements AutoCloseable {
      */
     public void read(List<Part> parts, BooleanSupplier cancelled) {
         int rows = parts.stream().mapToInt(part -> part.ids.length).sum();
-        List.of(hidden, normed, added, query, key, value, gate, up, exponentials, rotation)
+        List.of(hidden, normed, branchOutput, query, key, value, gate, up, exponentials, rotation)
                 .forEach(activations -> activations.reserve(rows));
         List<Span> spans = new ArrayList<>();
         int row = 0;
@@ -144,12 +144,12 @@ public final class VectorModel implements AutoCloseable {
             }
             row += part.ids.length;
         }
-        for (int number = 0; number < layers.size(); number++) {
+        for (int layerIndex = 0; layerIndex < layers.size(); layerIndex++) {
             if (cancelled.getAsBoolean()) {
-                throw new ComputeCancelled("layer " + number);
+                throw new ComputeCancelled("layer " + layerIndex);
             }
-            attend(number, spans, rows);
-            feedForward(layers.get(number), rows);
+            attend(layerIndex, spans, rows);
+            feedForward(layers.get(layerIndex), rows);
             DeviceProgress.advance();
         }
         parts.forEach(part -> part.cache.append(part.ids));
@@ -171,26 +171,26 @@ public final class VectorModel implements AutoCloseable {
             embedding.row(part.ids[i], hidden.values, (firstRow + i) * hidden.stride);
             for (int pair = 0; pair < frequencies.length; pair++) {
                 float angle = position * frequencies[pair];
-                int at = (firstRow + i) * rotation.stride + pair;
-                rotation.values[at] = (float) StrictMath.cos(angle) * factor;
-                rotation.values[at + frequencies.length] = (float) StrictMath.sin(angle) * factor;
+                int offset = (firstRow + i) * rotation.stride + pair;
+                rotation.values[offset] = (float) StrictMath.cos(angle) * factor;
+                rotation.values[offset + frequencies.length] = (float) StrictMath.sin(angle) * factor;
             }
         }
     }
 
-    private void attend(int number, List<Span> spans, int rows) {
-        Layer layer = layers.get(number);
+    private void attend(int layerIndex, List<Span> spans, int rows) {
+        Layer layer = layers.get(layerIndex);
         int keyHeads = spec.attention().kvHeads();
         threads.run(rows, (row, thread) -> norm(row, layer.inputGain, row));
         multiply(normed, rows, layer.heads);
-        threads.run(spans.size(), (index, thread) -> storeHeads(number, spans.get(index)));
+        threads.run(spans.size(), (index, thread) -> storeHeads(layerIndex, spans.get(index)));
         threads.run(spans.size() * keyHeads, (index, thread) -> {
             Span span = spans.get(index % spans.size());
             attention
                     .get(thread)
                     .attend(
                             span.cache,
-                            number,
+                            layerIndex,
                             index / spans.size(),
                             span.position,
                             span.tokens,
@@ -202,8 +202,8 @@ public final class VectorModel implements AutoCloseable {
     }
 
     /** Applies bias, QK-norm and RoPE to a span's projections, and caches its keys and values. */
-    private void storeHeads(int number, Span span) {
-        Layer layer = layers.get(number);
+    private void storeHeads(int layerIndex, Span span) {
+        Layer layer = layers.get(layerIndex);
         for (int row = span.row; row < span.row + span.tokens; row++) {
             for (Linear linear : layer.heads) {
                 linear.out.addBias(row, linear.bias);
@@ -212,7 +212,7 @@ public final class VectorModel implements AutoCloseable {
             rotate(key, row, layer.keyGain);
             for (int h = 0; h < spec.attention().kvHeads(); h++) {
                 int from = row * key.stride + h * rotation.width;
-                span.cache.store(number, h, span.position + row - span.row, key.values, value.values, from);
+                span.cache.store(layerIndex, h, span.position + row - span.row, key.values, value.values, from);
             }
         }
     }
@@ -221,16 +221,16 @@ public final class VectorModel implements AutoCloseable {
     private void rotate(Activations heads, int row, float[] gain) {
         float[] x = heads.values;
         int half = frequencies.length;
-        for (int at = row * heads.stride; at < row * heads.stride + heads.width; at += 2 * half) {
+        for (int offset = row * heads.stride; offset < row * heads.stride + heads.width; offset += 2 * half) {
             if (gain != null) {
-                Activations.norm(x, at, gain, spec.rmsNormEps(), x, at);
+                Activations.norm(x, offset, gain, spec.rmsNormEps(), x, offset);
             }
             for (int pair = 0; pair < half; pair++) {
                 float cos = rotation.values[row * rotation.stride + pair];
                 float sin = rotation.values[row * rotation.stride + pair + half];
-                float first = x[at + pair];
-                x[at + pair] = first * cos - x[at + pair + half] * sin;
-                x[at + pair + half] = x[at + pair + half] * cos + first * sin;
+                float first = x[offset + pair];
+                x[offset + pair] = first * cos - x[offset + pair + half] * sin;
+                x[offset + pair + half] = x[offset + pair + half] * cos + first * sin;
             }
         }
     }
@@ -238,7 +238,7 @@ public final class VectorModel implements AutoCloseable {
     private void feedForward(Layer layer, int rows) {
         threads.run(rows, (row, thread) -> {
             addResidual(row, layer.output);
-            norm(row, layer.middleGain, row);
+            norm(row, layer.postAttentionGain, row);
         });
         multiply(normed, rows, layer.inner);
         threads.run(rows, (row, thread) -> swiGlu(layer, row));
@@ -251,16 +251,16 @@ public final class VectorModel implements AutoCloseable {
         float[] gates = gate.values;
         float[] ups = up.values;
         float[] exps = exponentials.values;
-        int at = row * gate.stride;
-        KernelChoice.now(WeightFormat.FP32).exp(gates, at, gate.stride, 0, -1, exps, at);
-        for (int i = at; i < at + gate.width; i++) {
+        int offset = row * gate.stride;
+        KernelChoice.current(WeightFormat.FP32).exp(gates, offset, gate.stride, 0, -1, exps, offset);
+        for (int i = offset; i < offset + gate.width; i++) {
             gates[i] = gates[i] / (1 + exps[i]) * ups[i];
         }
     }
 
     private void addResidual(int row, Linear product) {
-        added.addBias(row, product.bias);
-        hidden.add(row, added);
+        branchOutput.addBias(row, product.bias);
+        hidden.add(row, branchOutput);
     }
 
     private void norm(int row, float[] gain, int toRow) {
@@ -291,7 +291,7 @@ public final class VectorModel implements AutoCloseable {
         }
     }
 
-    private void run(List<Product> products, int rows, boolean adding) {
+    private void run(List<Product> products, int rows, boolean accumulate) {
         int count = 0;
         for (Product product : products) {
             count += product.weight.tasks(rows);
@@ -301,7 +301,7 @@ public final class VectorModel implements AutoCloseable {
             for (Product product : products) {
                 if (task < product.weight.tasks(rows)) {
                     product.weight.multiply(
-                            task, product.in.values, product.in.stride, rows, product.out.values, adding);
+                            task, product.in.values, product.in.stride, rows, product.out.values, accumulate);
                     return;
                 }
                 task -= product.weight.tasks(rows);
@@ -310,10 +310,10 @@ public final class VectorModel implements AutoCloseable {
     }
 
     /**
-     * Passes the logits and index of rows {@code [from, to)} of the last pass to {@code each}, in order. Each array is
+     * Passes the logits and index of rows {@code [from, to)} of the last pass to {@code consumer}, in order. Each array is
      * new.
      */
-    public void logits(int from, int to, ObjIntConsumer<float[]> each) {
+    public void logits(int from, int to, ObjIntConsumer<float[]> consumer) {
         float[] gain = weights.vector("model.norm.weight");
         for (int first = from; first < to; first += LOGIT_ROWS) {
             int rows = Math.min(LOGIT_ROWS, to - first);
@@ -323,8 +323,8 @@ public final class VectorModel implements AutoCloseable {
             head.out.reserve(rows);
             multiply(normed, rows, List.of(head));
             for (int row = 0; row < rows; row++) {
-                int at = row * head.out.stride;
-                each.accept(Arrays.copyOfRange(head.out.values, at, at + spec.vocabSize()), first + row);
+                int offset = row * head.out.stride;
+                consumer.accept(Arrays.copyOfRange(head.out.values, offset, offset + spec.vocabSize()), first + row);
             }
         }
     }
@@ -338,7 +338,7 @@ public final class VectorModel implements AutoCloseable {
             }
         }
         float[] exps = Arrays.copyOf(logits, PackedMatrix.padded(logits.length));
-        KernelChoice.now(WeightFormat.FP32).exp(exps, 0, exps.length, largest, 1, exps, 0);
+        KernelChoice.current(WeightFormat.FP32).exp(exps, 0, exps.length, largest, 1, exps, 0);
         double sum = 0;
         for (int i = 0; i < logits.length; i++) {
             sum += exps[i];

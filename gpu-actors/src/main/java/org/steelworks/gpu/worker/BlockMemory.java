@@ -24,16 +24,16 @@ final class BlockMemory {
     }
 
     /** Sets the window of steps and leaves, and drops everything outside it. Agent thread only. */
-    void want(long firstStep, long lastStep, LeafRange range) {
+    void setWindow(long firstStep, long lastStep, LeafRange range) {
         first = firstStep;
         last = lastStep;
         leaves = range;
-        present.keySet().removeIf(place -> !wanted(place));
-        arriving.keySet().removeIf(place -> !wanted(place));
+        present.keySet().removeIf(key -> !inWindow(key));
+        arriving.keySet().removeIf(key -> !inWindow(key));
     }
 
-    private boolean wanted(Place place) {
-        return place.step >= first && place.step <= last && leaves.contains(place.leaf);
+    private boolean inWindow(Place key) {
+        return key.step >= first && key.step <= last && leaves.contains(key.leaf);
     }
 
     boolean has(long step, int leaf) {
@@ -42,24 +42,24 @@ final class BlockMemory {
 
     /** Returns the receive buffer for a leaf's tokens, or null if they are not needed or have the wrong size. */
     ByteBuffer destination(long step, int leaf, int bytes) {
-        Place place = new Place(step, leaf);
-        if (!wanted(place) || present.containsKey(place) || bytes != leafTokens * Integer.BYTES) {
+        Place key = new Place(step, leaf);
+        if (!inWindow(key) || present.containsKey(key) || bytes != leafTokens * Integer.BYTES) {
             return null;
         }
         return arriving.computeIfAbsent(
-                place, p -> ByteBuffer.allocateDirect(bytes).order(ByteOrder.LITTLE_ENDIAN));
+                key, p -> ByteBuffer.allocateDirect(bytes).order(ByteOrder.LITTLE_ENDIAN));
     }
 
     /** Marks a leaf's tokens as fully received. Returns false if they are no longer needed. */
     boolean complete(long step, int leaf) {
-        Place place = new Place(step, leaf);
-        ByteBuffer bytes = arriving.remove(place);
+        Place key = new Place(step, leaf);
+        ByteBuffer bytes = arriving.remove(key);
         if (bytes == null) {
             return false;
         }
         int[] tokens = new int[leafTokens];
         bytes.order(ByteOrder.LITTLE_ENDIAN).clear().asIntBuffer().get(tokens);
-        present.put(place, tokens);
+        present.put(key, tokens);
         return true;
     }
 

@@ -5,5 +5,5 @@ import org.steelworks.core.protocol.WorkerProtocol;
 /** Sends messages from a worker to its coordinator. Thread-safe. */
 @FunctionalInterface
 public interface CoordinatorLink {
-    void say(WorkerProtocol.FromWorker message);
+    void send(WorkerProtocol.FromWorker message);
 }

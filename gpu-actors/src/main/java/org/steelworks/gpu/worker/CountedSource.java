@@ -19,8 +19,8 @@ record CountedSource(StateSource source) implements StateSource {
     }
 
     @Override
-    public String beginning() throws IOException {
-        return source.beginning();
+    public String initialWeightsId() throws IOException {
+        return source.initialWeightsId();
     }
 
     @Override

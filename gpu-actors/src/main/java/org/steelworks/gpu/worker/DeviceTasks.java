@@ -42,7 +42,7 @@ import org.steelworks.gpu.train.RunDevice;
 final class DeviceTasks {
     private final RunSetup setup;
     private final DeviceThread device;
-    private final RunDevice work;
+    private final RunDevice runDevice;
     private final BlockMemory blocks;
     private final StepMachine machine;
     private final Consumer<Runnable> agent;
@@ -70,7 +70,7 @@ final class DeviceTasks {
     DeviceTasks(
             RunSetup setup,
             DeviceThread device,
-            RunDevice work,
+            RunDevice runDevice,
             BlockMemory blocks,
             StepMachine machine,
             Consumer<Runnable> agent,
@@ -78,31 +78,31 @@ final class DeviceTasks {
             Consumer<Throwable> fatal) {
         this.setup = setup;
         this.device = device;
-        this.work = work;
+        this.runDevice = runDevice;
         this.blocks = blocks;
         this.machine = machine;
         this.agent = agent;
         this.report = report;
         this.fatal = fatal;
-        this.sections = work.memory().buckets().bySection(work.memory().table());
+        this.sections = runDevice.memory().buckets().bySection(runDevice.memory().table());
     }
 
     /** @param arrived how many items and parts of items have arrived so far */
     Progress progress(long arrived) {
-        Activity now = activity;
-        if (work.pins().isWaiting()) {
-            now = Activity.SAVING;
+        Activity current = activity;
+        if (runDevice.pins().isWaiting()) {
+            current = Activity.SAVING;
         } else if (weightGate != null && weightGate.isWaiting()) {
-            now = Activity.IDLE;
-        } else if (now == Activity.IDLE && validation != null) {
-            now = Activity.WAITING_FOR_DATA;
+            current = Activity.IDLE;
+        } else if (current == Activity.IDLE && validation != null) {
+            current = Activity.WAITING_FOR_DATA;
         }
-        return new Progress(now, device.progress().done(), device.progress().cpuNs(), arrived);
+        return new Progress(current, device.progress().done(), device.progress().cpuNs(), arrived);
     }
 
-    private <T> T tracked(Activity doing, Callable<T> body) throws Exception {
+    private <T> T tracked(Activity taskActivity, Callable<T> body) throws Exception {
         DeviceProgress.advance();
-        activity = doing;
+        activity = taskActivity;
         try {
             return body.call();
         } finally {
@@ -110,10 +110,10 @@ final class DeviceTasks {
         }
     }
 
-    private <T> void onDevice(Activity doing, String what, Callable<T> body, Consumer<T> answer) {
-        var unused = device.submit(what, () -> tracked(doing, body)).whenComplete((result, error) -> {
+    private <T> void onDevice(Activity taskActivity, String name, Callable<T> body, Consumer<T> callback) {
+        var unused = device.submit(name, () -> tracked(taskActivity, body)).whenComplete((result, error) -> {
             if (error == null) {
-                agent.accept(() -> answer.accept(result));
+                agent.accept(() -> callback.accept(result));
             } else if (error instanceof RewardFailed) {
                 agent.accept(() -> report.accept(new StepNotice.Failed(machine.generation(), error.getMessage())));
             } else if (!(error instanceof ComputeCancelled)) {
@@ -149,7 +149,7 @@ final class DeviceTasks {
                 "gradients of step " + step,
                 () -> {
                     try {
-                        LeafSums done = work.compute(
+                        LeafSums done = runDevice.compute(
                                 step,
                                 leaves,
                                 leaf -> tokens(ticket, step, leaf),
@@ -166,17 +166,17 @@ final class DeviceTasks {
     }
 
     /** Runs a sum beside the backward pass if one is running, and otherwise on the device thread. */
-    private <T> void add(String what, Supplier<T> sum, Consumer<T> answer) {
+    private <T> void scheduleSum(String name, Supplier<T> sum, Consumer<T> callback) {
         Runnable early = () -> {
             try {
                 T result = sum.get();
-                agent.accept(() -> answer.accept(result));
+                agent.accept(() -> callback.accept(result));
             } catch (RuntimeException | Error e) {
                 fatal.accept(e);
             }
         };
         if (window == null || !window.offer(early)) {
-            onDevice(Activity.UPDATING, what, sum::get, answer);
+            onDevice(Activity.UPDATING, name, sum::get, callback);
         }
     }
 
@@ -221,24 +221,24 @@ final class DeviceTasks {
         return validation;
     }
 
-    void validate(long generation, long step, LeafRange batches, Consumer<LeafRange> askFeed) {
+    void validate(long generation, long step, LeafRange batches, Consumer<LeafRange> requestBatches) {
         long ticket = computeTicket.incrementAndGet();
         ValidationRun run = new ValidationRun(
                 batches,
                 setup.train().microBatch() * setup.sampleLength(),
-                askFeed,
+                requestBatches,
                 (batch, tokens) -> onDevice(
                         Activity.VALIDATING,
                         "validation batch " + batch + " after step " + step,
-                        () -> work.validationLoss(tokens, () -> computeTicket.get() != ticket),
+                        () -> runDevice.validationLoss(tokens, () -> computeTicket.get() != ticket),
                         loss -> onValidationLoss(ticket, generation, step, batch, loss)));
         validation = run;
-        run.work(System.nanoTime());
+        run.poll(System.nanoTime());
     }
 
     private void onValidationLoss(long ticket, long generation, long step, int batch, double loss) {
         if (computeTicket.get() == ticket) {
-            validation.done(batch, System.nanoTime());
+            validation.onComputed(batch, System.nanoTime());
             if (validation.ended()) {
                 validation = null;
             }
@@ -247,19 +247,19 @@ final class DeviceTasks {
     }
 
     void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> roots) {
-        int me = machine.index();
-        add(
+        int self = machine.index();
+        scheduleSum(
                 "reduce bucket " + bucket,
-                () -> work.reduce(bucket, roots, me),
+                () -> runDevice.reduce(bucket, roots, self),
                 (Optional<BucketReducer.Reduced> result) -> result.ifPresentOrElse(
                         reduced -> machine.onReduced(
-                                generation, step, bucket, reduced.square(), reduced.digest(), System.nanoTime()),
+                                generation, step, bucket, reduced.sumOfSquares(), reduced.digest(), System.nanoTime()),
                         machine::onReductionLost));
     }
 
     void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
-        int me = machine.index();
-        add("sum a part of bucket " + bucket, () -> work.sum(bucket, sum, me), (Boolean intact) -> {
+        int self = machine.index();
+        scheduleSum("sum a part of bucket " + bucket, () -> runDevice.sum(bucket, sum, self), (Boolean intact) -> {
             if (intact) {
                 machine.onSummed(generation, step, bucket, sum.node());
             } else {
@@ -272,7 +272,7 @@ final class DeviceTasks {
         onDevice(
                 Activity.UPDATING,
                 "apply step " + decision.step(),
-                () -> work.apply(
+                () -> runDevice.apply(
                         decision, buckets, bucket -> agent.accept(() -> machine.onUpdated(decision.step(), bucket))),
                 (BitSet lost) -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime()));
     }
@@ -281,13 +281,13 @@ final class DeviceTasks {
         onDevice(
                 Activity.UPDATING,
                 "digest weights of step " + step,
-                () -> work.digestWeights(buckets),
+                () -> runDevice.digestWeights(buckets),
                 digests -> machine.onDigested(generation, step, digests, System.nanoTime()));
     }
 
     /** Invalidates the device's weights, since a member can reach a new base without a local load or update. */
     void invalidateWeights() {
-        onDevice(Activity.LOADING, "invalidate weights", Executors.callable(work::invalidateWeights), done -> {});
+        onDevice(Activity.LOADING, "invalidate weights", Executors.callable(runDevice::invalidateWeights), done -> {});
     }
 
     /** Returns memory to the system. That can take a second, which is too long for the agent thread. */
@@ -302,7 +302,7 @@ final class DeviceTasks {
     }
 
     void load(long generation, Base base, List<Integer> states, List<Integer> weights) {
-        work.pins().abandon();
+        runDevice.pins().abandon();
         for (int bucket : states) {
             load(base, bucket, true);
         }
@@ -316,7 +316,7 @@ final class DeviceTasks {
                 Activity.LOADING,
                 "load bucket " + bucket,
                 () -> {
-                    work.load(base, bucket, state);
+                    runDevice.load(base, bucket, state);
                     return bucket;
                 },
                 done -> machine.onLoaded(done, state, System.nanoTime()));

@@ -42,23 +42,23 @@ final class FrameItems {
         };
     }
 
-    static PreparedFrame frame(Prepared share) {
-        boolean[] finite = new boolean[share.leaves().losses().length];
+    static PreparedFrame frame(Prepared prepared) {
+        boolean[] finite = new boolean[prepared.leaves().losses().length];
         for (int i = 0; i < finite.length; i++) {
-            finite[i] = Double.isFinite(share.leaves().losses()[i]);
+            finite[i] = Double.isFinite(prepared.leaves().losses()[i]);
         }
         return new PreparedFrame(
-                share.buckets(),
-                share.squares(),
-                halves(share.digests()),
-                share.firstLeaf(),
-                share.leaves().losses(),
-                share.leaves().targets(),
+                prepared.buckets(),
+                prepared.squares(),
+                halves(prepared.digests()),
+                prepared.firstLeaf(),
+                prepared.leaves().losses(),
+                prepared.leaves().targets(),
                 finite,
-                halves(share.weightsDigests()),
-                share.validation().firstBatch(),
-                share.validation().losses().stream().mapToDouble(loss -> loss).toArray(),
-                share.leaves().figures());
+                halves(prepared.weightsDigests()),
+                prepared.validation().firstBatch(),
+                prepared.validation().losses().stream().mapToDouble(loss -> loss).toArray(),
+                prepared.leaves().figures());
     }
 
     static Prepared prepared(long step, PreparedFrame frame) {

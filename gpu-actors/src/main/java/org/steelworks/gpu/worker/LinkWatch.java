@@ -19,35 +19,35 @@ final class LinkWatch {
      * The timeout for opening a stream. It normally takes under a second, but over 15 s has been seen on an overloaded
      * machine.
      */
-    static final long WITHIN_NS = 30_000_000_000L;
+    static final long TIMEOUT_NS = 30_000_000_000L;
     /**
      * The shorter timeout when a generation stops. This member's missing frames may be the cause, and its process is
      * then about to be killed.
      */
-    static final long WITHIN_AT_STOP_NS = 3_000_000_000L;
+    static final long STOP_TIMEOUT_NS = 3_000_000_000L;
     /** A longer gap between two updates is a pause of this process, during which nothing could arrive. */
-    private static final long LONGEST_LOOK_NS = 100_000_000L;
+    private static final long MAX_UPDATE_GAP_NS = 100_000_000L;
 
-    private final Endpoint own;
+    private final Endpoint local;
     private Endpoint feed;
     private String shortage = "";
-    private boolean worked;
-    private boolean arrives;
+    private boolean everConnected;
+    private boolean inboundOpen;
     private boolean stopped;
     private long waitedNs;
-    private long lookedNs;
+    private long updatedNs;
 
-    LinkWatch(Endpoint own) {
-        this.own = own;
+    LinkWatch(Endpoint local) {
+        this.local = local;
     }
 
     /** Called when a generation begins. */
-    void enter(Endpoint feedAt, long nowNs) {
-        if (!feedAt.equals(feed)) {
-            feed = feedAt;
+    void enter(Endpoint feedEndpoint, long nowNs) {
+        if (!feedEndpoint.equals(feed)) {
+            feed = feedEndpoint;
             waitedNs = 0;
         }
-        lookedNs = nowNs;
+        updatedNs = nowNs;
         stopped = false;
     }
 
@@ -56,15 +56,15 @@ final class LinkWatch {
      *
      * @param reached whether another machine's stream to this member is open
      * @param feedReads whether the feed reads this member's stream
-     * @param full a description of the memory shortage that prevents a stream, or empty
+     * @param memoryShortage a description of the memory shortage that prevents a stream, or empty
      */
-    void look(boolean reached, boolean feedReads, String full, long nowNs) {
-        boolean needsNone = feed == null || feed.machine().equals(own.machine());
-        arrives = reached;
-        worked |= reached && feedReads;
-        shortage = full;
-        waitedNs = full.isEmpty() && (needsNone || worked) ? 0 : waitedNs + Math.min(nowNs - lookedNs, LONGEST_LOOK_NS);
-        lookedNs = nowNs;
+    void update(boolean reached, boolean feedReads, String memoryShortage, long nowNs) {
+        boolean needsNoNetwork = feed == null || feed.machine().equals(local.machine());
+        inboundOpen = reached;
+        everConnected |= reached && feedReads;
+        shortage = memoryShortage;
+        waitedNs = memoryShortage.isEmpty() && (needsNoNetwork || everConnected) ? 0 : waitedNs + Math.min(nowNs - updatedNs, MAX_UPDATE_GAP_NS);
+        updatedNs = nowNs;
     }
 
     /**
@@ -72,7 +72,7 @@ final class LinkWatch {
      * timeout period.
      */
     Reason refusal() {
-        if (waitedNs < WITHIN_NS) {
+        if (waitedNs < TIMEOUT_NS) {
             return Reason.NONE;
         }
         waitedNs = 0;
@@ -86,22 +86,22 @@ final class LinkWatch {
     Reason stop() {
         boolean first = !stopped;
         stopped = true;
-        return first && waitedNs >= WITHIN_AT_STOP_NS ? blocked() : Reason.NONE;
+        return first && waitedNs >= STOP_TIMEOUT_NS ? blocked() : Reason.NONE;
     }
 
     private Reason blocked() {
         if (!shortage.isEmpty()) {
             return Reason.plain(shortage);
         }
-        return arrives ? blocked(feed, own) : blocked(own, feed);
+        return inboundOpen ? blocked(feed, local) : blocked(local, feed);
     }
 
     private static Reason blocked(Endpoint to, Endpoint from) {
         return ReasonCode.PORT_BLOCKED.of(port(to), host(to), host(from));
     }
 
-    static Reason withoutTcp(Endpoint to, Endpoint from, String why) {
-        return ReasonCode.TCP_BLOCKED.of(port(to), host(to), host(from), why);
+    static Reason withoutTcp(Endpoint to, Endpoint from, String cause) {
+        return ReasonCode.TCP_BLOCKED.of(port(to), host(to), host(from), cause);
     }
 
     private static String port(Endpoint endpoint) {

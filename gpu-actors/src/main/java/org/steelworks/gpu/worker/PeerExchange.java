@@ -38,7 +38,7 @@ import org.steelworks.gpu.train.RunDevice;
 /** Moves gradients, weights and optimizer state between a member's memory and its peers over the data plane. Agent thread only. */
 final class PeerExchange {
     /** The maximum number of concurrent state transfers. It bounds the memory used for their copies. */
-    private static final int STATE_TRANSFERS = 8;
+    private static final int MAX_STATE_TRANSFERS = 8;
 
     private static final int STATE_PARTS = 3;
     private static final PeerId FEED = new PeerId("feed");
@@ -46,11 +46,11 @@ final class PeerExchange {
     private final long runTag;
     private final Member self;
     private final DataPlane plane;
-    private final RunDevice work;
+    private final RunDevice runDevice;
     private final StepMachine machine;
     private final Consumer<StepNotice> report;
     private final Map<Item, ByteBuffer> arrivingState = new HashMap<>();
-    private final StateBuffers stateBuffers = new StateBuffers(STATE_TRANSFERS);
+    private final StateBuffers stateBuffers = new StateBuffers(MAX_STATE_TRANSFERS);
     private final SharedWeights sharedWeights;
     private final Set<PeerId> connected = new HashSet<>();
     /** Peers whose TCP outage was reported in this generation. */
@@ -64,62 +64,62 @@ final class PeerExchange {
             long runTag,
             Member self,
             DataPlane plane,
-            RunDevice work,
+            RunDevice runDevice,
             StepMachine machine,
             Consumer<StepNotice> report) {
         this.report = report;
         this.runTag = runTag;
         this.self = self;
         this.plane = plane;
-        this.work = work;
+        this.runDevice = runDevice;
         this.machine = machine;
-        this.sharedWeights = new SharedWeights(work.memory(), plane.memory());
+        this.sharedWeights = new SharedWeights(runDevice.memory(), plane.memory());
     }
 
     /** Drops the transfers of older generations and connects to the members and the feed of this one. */
-    void enter(Generation generation, ExchangePlan exchange, List<Endpoint> at, Endpoint feed) {
-        endpoints = at;
+    void enter(Generation generation, ExchangePlan exchange, List<Endpoint> memberEndpoints, Endpoint feed) {
+        endpoints = memberEndpoints;
         reported.clear();
         plane.cancelOlder(runTag, generation.number());
         plane.accept(runTag, generation.number());
         connect(generation, feed);
-        int me = generation.indexOf(self);
-        Set<Integer> receivers = me < 0 ? Set.of() : exchange.receivers(me);
+        int selfIndex = generation.indexOf(self);
+        Set<Integer> receivers = selfIndex < 0 ? Set.of() : exchange.receivers(selfIndex);
         plane.expectBulk(receivers.stream()
                 .map(index -> peer(generation.members().get(index)))
                 .collect(Collectors.toSet()));
         arrivingState.clear();
         stateBuffers.clear();
         BitSet shared = new BitSet();
-        for (int b = 0; me >= 0 && b < generation.buckets(); b++) {
+        for (int b = 0; selfIndex >= 0 && b < generation.buckets(); b++) {
             // for a single reader, a stream copies no more than shared memory does
             shared.set(
-                    b, exchange.weightsTo(me, b).stream().filter(this::isHere).count() > 1);
+                    b, exchange.weightsReceivers(selfIndex, b).stream().filter(this::isLocal).count() > 1);
         }
         sharedWeights.enterGeneration(shared);
     }
 
-    private boolean isHere(int peer) {
+    private boolean isLocal(int peer) {
         return endpoints.get(peer).machine().equals(plane.endpoint().machine());
     }
 
     private void connect(Generation generation, Endpoint feed) {
-        Set<PeerId> wanted = new HashSet<>();
+        Set<PeerId> required = new HashSet<>();
         for (int i = 0; i < endpoints.size(); i++) {
             Member member = generation.members().get(i);
             if (!member.equals(self)) {
                 PeerId peer = peer(member);
-                wanted.add(peer);
+                required.add(peer);
                 if (connected.add(peer)) {
                     plane.connect(peer, endpoints.get(i));
                 }
             }
         }
-        wanted.add(FEED);
+        required.add(FEED);
         plane.connect(FEED, feed);
         connected.add(FEED);
         for (PeerId peer : Set.copyOf(connected)) {
-            if (!wanted.contains(peer)) {
+            if (!required.contains(peer)) {
                 plane.disconnect(peer);
                 connected.remove(peer);
             }
@@ -127,7 +127,7 @@ final class PeerExchange {
     }
 
     void watch(LinkWatch links, long nowNs) {
-        links.look(plane.isReached(), plane.connected(FEED), plane.shortage(connected), nowNs);
+        links.update(plane.isReached(), plane.connected(FEED), plane.shortage(connected), nowNs);
     }
 
     void close() {
@@ -148,15 +148,15 @@ final class PeerExchange {
     void send(int peer, Item item) {
         int b = item.bucket();
         switch (item.kind()) {
-            case GRADIENT -> push(peer, item, work.roots().leaving(b, item.node()));
-            case REDUCED -> push(peer, item, work.reduced().bytes(b));
+            case GRADIENT -> push(peer, item, runDevice.roots().outgoing(b, item.node()));
+            case REDUCED -> push(peer, item, runDevice.reduced().bytes(b));
             case WEIGHTS ->
                 push(
                         peer,
                         item,
-                        isHere(peer)
+                        isLocal(peer)
                                 ? sharedWeights.of(b, item.step())
-                                : work.memory().computeWeight(b));
+                                : runDevice.memory().computeWeight(b));
             case STATE -> sendState(peer, item);
             case PREPARED -> throw new IllegalArgumentException("a Prepared item must be passed to sendPrepared");
         }
@@ -174,23 +174,23 @@ final class PeerExchange {
 
     private void sendState(int peer, Item item) {
         FrameKey key = FrameItems.key(item, runTag, machine.generation(), machine.index());
-        if (stateSends >= STATE_TRANSFERS || plane.isSending(peer(peer), key)) {
+        if (stateSends >= MAX_STATE_TRANSFERS || plane.isSending(peer(peer), key)) {
             return;
         }
         int bucket = item.bucket();
-        ByteBuffer weight = work.memory().weight(bucket);
+        ByteBuffer weight = runDevice.memory().weight(bucket);
         int bytes = weight.remaining();
-        ByteBuffer copy = stateBuffers.take(STATE_PARTS * bytes);
+        ByteBuffer copy = stateBuffers.acquire(STATE_PARTS * bytes);
         copy.put(0, weight, 0, bytes);
-        copy.put(bytes, work.memory().moment(bucket), 0, bytes);
-        copy.put(2 * bytes, work.memory().square(bucket), 0, bytes);
+        copy.put(bytes, runDevice.memory().firstMoment(bucket), 0, bytes);
+        copy.put(2 * bytes, runDevice.memory().secondMoment(bucket), 0, bytes);
         stateSends++;
         boolean[] ended = {false};
         Runnable end = () -> {
             if (!ended[0]) {
                 ended[0] = true;
                 stateSends--;
-                stateBuffers.give(copy);
+                stateBuffers.release(copy);
             }
         };
         var result = plane.send(peer(peer), key, copy, 0, copy.capacity(), (sent, outcome) -> end.run());
@@ -204,7 +204,7 @@ final class PeerExchange {
         push(peer, Item.prepared(prepared.step()), bytes);
     }
 
-    void ask(int peer, List<Item> missing) {
+    void requestMissing(int peer, List<Item> missing) {
         List<FrameKey> keys = missing.stream()
                 .map(item -> FrameItems.key(item, runTag, machine.generation(), peer))
                 .toList();
@@ -214,7 +214,7 @@ final class PeerExchange {
         plane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
     }
 
-    void askFeed(long generation, LeafRange leaves, long step) {
+    void requestBlocks(long generation, LeafRange leaves, long step) {
         ByteBuffer bytes = new CreditFrame(leaves, step, step + 1).encode();
         FrameKey key = FrameKey.credit(runTag, generation, step, machine.index(), requests++ & Integer.MAX_VALUE);
         plane.send(FEED, key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
@@ -222,7 +222,7 @@ final class PeerExchange {
 
     // ---- receiving
 
-    boolean concerns(FrameKey key) {
+    boolean isCurrent(FrameKey key) {
         return key.runTag() == runTag && key.generation() == machine.generation();
     }
 
@@ -232,7 +232,7 @@ final class PeerExchange {
             return ByteBuffer.allocate(totalLength);
         }
         Item item = FrameItems.item(key);
-        int buckets = work.memory().buckets().size();
+        int buckets = runDevice.memory().buckets().size();
         if (item == null || item.bucket() < 0 || item.bucket() >= buckets || !machine.claim(key.sender(), item)) {
             return null;
         }
@@ -244,21 +244,21 @@ final class PeerExchange {
      * items are copied on arrival.
      */
     boolean onRemote(FrameKey key, int totalLength, RemoteItem bytes, long nowNs) {
-        boolean stays = key.kind() == FrameKind.GRADIENT || key.kind() == FrameKind.REDUCED;
-        if (!stays || !concerns(key)) {
+        boolean readInPlace = key.kind() == FrameKind.GRADIENT || key.kind() == FrameKind.REDUCED;
+        if (!readInPlace || !isCurrent(key)) {
             return false;
         }
         Item item = FrameItems.item(key);
-        BucketPlan buckets = work.memory().buckets();
+        BucketPlan buckets = runDevice.memory().buckets();
         if (item.bucket() < 0
                 || item.bucket() >= buckets.size()
-                || totalLength != work.roots().bytesOf(item.bucket())
+                || totalLength != runDevice.roots().bytesOf(item.bucket())
                 || !machine.claim(key.sender(), item)) {
             return false;
         }
         if (item.kind() == ItemKind.GRADIENT) {
-            work.roots().keepRemote(item.bucket(), item.node(), bytes);
-        } else if (!work.reduced().keep(item.bucket(), bytes)) {
+            runDevice.roots().putRemote(item.bucket(), item.node(), bytes);
+        } else if (!runDevice.reduced().attachRemote(item.bucket(), bytes)) {
             return false;
         }
         machine.onItem(key.sender(), item, nowNs);
@@ -267,15 +267,15 @@ final class PeerExchange {
 
     private ByteBuffer memoryOf(Item item, int totalLength) {
         int b = item.bucket();
-        int bytes = work.memory().buckets().bucket(b).length() * Float.BYTES;
+        int bytes = runDevice.memory().buckets().bucket(b).length() * Float.BYTES;
         if (item.kind() == ItemKind.STATE) {
             return totalLength == STATE_PARTS * bytes ? stateDestination(item, totalLength) : null;
         }
         ByteBuffer memory =
                 switch (item.kind()) {
-                    case GRADIENT -> work.roots().arriving(b, item.node());
-                    case REDUCED -> work.reduced().arriving(b);
-                    case WEIGHTS -> work.memory().computeWeight(b);
+                    case GRADIENT -> runDevice.roots().receiveBuffer(b, item.node());
+                    case REDUCED -> runDevice.reduced().receiveBuffer(b);
+                    case WEIGHTS -> runDevice.memory().computeWeight(b);
                     case STATE, PREPARED -> null;
                 };
         return memory != null && memory.remaining() == totalLength ? memory : null;
@@ -283,10 +283,10 @@ final class PeerExchange {
 
     private ByteBuffer stateDestination(Item item, int totalLength) {
         arrivingState.keySet().removeIf(other -> other.step() < item.step());
-        if (!arrivingState.containsKey(item) && arrivingState.size() >= STATE_TRANSFERS) {
+        if (!arrivingState.containsKey(item) && arrivingState.size() >= MAX_STATE_TRANSFERS) {
             return null;
         }
-        return arrivingState.computeIfAbsent(item, it -> stateBuffers.take(totalLength));
+        return arrivingState.computeIfAbsent(item, it -> stateBuffers.acquire(totalLength));
     }
 
     /** Called when an item from a peer has been fully received. */
@@ -304,8 +304,8 @@ final class PeerExchange {
                 ByteBuffer state = arrivingState.remove(item);
                 // the step may have been decided while the state was in transit
                 if (state != null && machine.claim(key.sender(), item)) {
-                    placeState(item.bucket(), state);
-                    stateBuffers.give(state);
+                    installState(item.bucket(), state);
+                    stateBuffers.release(state);
                     machine.onItem(key.sender(), item, nowNs);
                 }
             }
@@ -328,26 +328,26 @@ final class PeerExchange {
         List<Item> items = new ArrayList<>();
         for (FrameKey key : frame.items()) {
             Item item = FrameItems.item(key);
-            if (item != null && concerns(key)) {
+            if (item != null && isCurrent(key)) {
                 items.add(item);
             }
         }
-        machine.onAsked(peer, items);
+        machine.onResendRequest(peer, items);
     }
 
-    private void placeState(int bucket, ByteBuffer all) {
-        work.pins().replacing(bucket);
-        int bytes = all.capacity() / STATE_PARTS;
+    private void installState(int bucket, ByteBuffer state) {
+        runDevice.pins().beforeReplace(bucket);
+        int bytes = state.capacity() / STATE_PARTS;
         // during a step, the compute weights are already current and the device may be reading them
         boolean computing = machine.phase() == StepMachine.Phase.STEPPING;
-        boolean narrowed = work.memory().narrowed(bucket);
+        boolean narrowed = runDevice.memory().hasBf16Copy(bucket);
         if (narrowed || !computing) {
-            work.memory().weight(bucket).put(0, all, 0, bytes);
+            runDevice.memory().weight(bucket).put(0, state, 0, bytes);
         }
-        work.memory().moment(bucket).put(0, all, bytes, bytes);
-        work.memory().square(bucket).put(0, all, 2 * bytes, bytes);
+        runDevice.memory().firstMoment(bucket).put(0, state, bytes, bytes);
+        runDevice.memory().secondMoment(bucket).put(0, state, 2 * bytes, bytes);
         if (narrowed && !computing) {
-            Bfloat16.narrow(work.memory().weight(bucket), work.memory().computeWeight(bucket));
+            Bfloat16.narrow(runDevice.memory().weight(bucket), runDevice.memory().computeWeight(bucket));
         }
     }
 }

@@ -47,7 +47,7 @@ final class SnapshotWriter implements AutoCloseable {
     /** Receives the current snapshot's outcome. Null once it has been called. */
     private Consumer<WorkerProtocol.PartReport> listener;
 
-    private int seen;
+    private int lastWritten;
     private long stalledNs;
     private long tickedNs;
 
@@ -57,9 +57,9 @@ final class SnapshotWriter implements AutoCloseable {
         this.sink = sink;
         this.agent = agent;
         this.thread = Executors.newSingleThreadExecutor(task -> {
-            Thread made = new Thread(task, "steel-snapshot");
-            made.setDaemon(true);
-            return made;
+            Thread writerThread = new Thread(task, "steel-snapshot");
+            writerThread.setDaemon(true);
+            return writerThread;
         });
     }
 
@@ -73,11 +73,11 @@ final class SnapshotWriter implements AutoCloseable {
         current = snapshot;
         listener = outcome;
         written.set(0);
-        seen = 0;
+        lastWritten = 0;
         stalledNs = 0;
         thread.execute(() -> {
             WorkerProtocol.PartReport report = write(snapshot);
-            agent.accept(() -> ended(report));
+            agent.accept(() -> onWriteEnded(report));
         });
     }
 
@@ -104,20 +104,20 @@ final class SnapshotWriter implements AutoCloseable {
         }
     }
 
-    private void ended(WorkerProtocol.PartReport report) {
+    private void onWriteEnded(WorkerProtocol.PartReport report) {
         current = null;
         limit.measured(stalledNs);
         if (listener != null && report instanceof WorkerProtocol.Saved) {
             limit.completed();
         }
-        tell(report);
+        notifyListener(report);
     }
 
-    private void tell(WorkerProtocol.PartReport report) {
-        Consumer<WorkerProtocol.PartReport> once = listener;
+    private void notifyListener(WorkerProtocol.PartReport report) {
+        Consumer<WorkerProtocol.PartReport> callback = listener;
         listener = null;
-        if (once != null) {
-            once.accept(report);
+        if (callback != null) {
+            callback.accept(report);
         }
     }
 
@@ -128,8 +128,8 @@ final class SnapshotWriter implements AutoCloseable {
         if (listener == null) {
             return;
         }
-        if (written.get() != seen) {
-            seen = written.get();
+        if (written.get() != lastWritten) {
+            lastWritten = written.get();
             limit.measured(stalledNs);
             stalledNs = 0;
             return;
@@ -138,13 +138,13 @@ final class SnapshotWriter implements AutoCloseable {
         if (stalledNs >= limit.limitNs(STALL_NS + syncNs())) {
             limit.exceeded();
             pins.abandon();
-            tell(failed(
+            notifyListener(failed(
                     current, "the disk has written nothing for " + TimeUnit.NANOSECONDS.toSeconds(stalledNs) + " s"));
         }
     }
 
     private long syncNs() {
-        return seen < current.buckets.size()
+        return lastWritten < current.buckets.size()
                 ? 0
                 : SYNC_NS_PER_ELEMENT
                         * current.buckets.stream().mapToLong(Bucket::length).sum();

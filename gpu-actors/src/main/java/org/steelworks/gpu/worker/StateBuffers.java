@@ -11,20 +11,20 @@ import org.steelworks.core.tensor.AlignedBuffers;
  * more than the copy does. Not thread-safe.
  */
 final class StateBuffers {
-    private final int most;
+    private final int maxBuffers;
     private final Deque<ByteBuffer> free = new ArrayDeque<>();
 
-    /** @param most the maximum number of pooled buffers */
-    StateBuffers(int most) {
-        this.most = most;
+    /** @param maxBuffers the maximum number of pooled buffers */
+    StateBuffers(int maxBuffers) {
+        this.maxBuffers = maxBuffers;
     }
 
     /** Returns a buffer of exactly this capacity, with undefined contents. */
-    ByteBuffer take(int bytes) {
-        for (Iterator<ByteBuffer> all = free.iterator(); all.hasNext(); ) {
-            ByteBuffer buffer = all.next();
+    ByteBuffer acquire(int bytes) {
+        for (Iterator<ByteBuffer> iterator = free.iterator(); iterator.hasNext(); ) {
+            ByteBuffer buffer = iterator.next();
             if (buffer.capacity() == bytes) {
-                all.remove();
+                iterator.remove();
                 return buffer.clear();
             }
         }
@@ -32,8 +32,8 @@ final class StateBuffers {
     }
 
     /** Returns an unused buffer to the pool. */
-    void give(ByteBuffer buffer) {
-        if (free.size() == most) {
+    void release(ByteBuffer buffer) {
+        if (free.size() == maxBuffers) {
             free.removeLast();
         }
         free.addFirst(buffer);

@@ -41,14 +41,14 @@ final class StepEngine implements StepPort {
     /**
      * The maximum characters of a prompt with its answers, which keeps the message small enough for the control link.
      */
-    private static final int MOST_TEXT = 1 << 18;
+    private static final int MAX_TEXT_CHARS = 1 << 18;
 
     private final RunSetup setup;
     private final Member self;
     private final DataPlane plane;
-    private final RunDevice work;
+    private final RunDevice runDevice;
     private final SnapshotWriter snapshots;
-    private final CoordinatorLink voice;
+    private final CoordinatorLink coordinator;
     private final double peakFlops;
     private final StepMachine machine;
     private final BlockMemory blocks;
@@ -70,27 +70,27 @@ final class StepEngine implements StepPort {
             Member self,
             DataPlane plane,
             DeviceThread device,
-            RunDevice work,
+            RunDevice runDevice,
             SnapshotWriter snapshots,
             Consumer<Runnable> agent,
-            CoordinatorLink voice,
+            CoordinatorLink coordinator,
             Consumer<Throwable> fatal,
             double peakFlops) {
         this.setup = setup;
         this.self = self;
         this.plane = plane;
         this.links = new LinkWatch(plane.endpoint());
-        this.work = work;
+        this.runDevice = runDevice;
         this.snapshots = snapshots;
-        this.voice = voice;
+        this.coordinator = coordinator;
         this.peakFlops = peakFlops;
         this.tree = new LeafTree(setup.train().leaves());
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine = new StepMachine(
-                self, StepSpecs.of(setup, work.memory().buckets().size()), this);
-        this.tasks = new DeviceTasks(setup, device, work, blocks, machine, agent, this::report, fatal);
-        this.peers = new PeerExchange(setup.run().tag(), self, plane, work, machine, this::report);
-        work.listen(prompt -> voice.say(new WorkerProtocol.Answered(setup.run(), self, prompt.within(MOST_TEXT))));
+                self, StepSpecs.of(setup, runDevice.memory().buckets().size()), this);
+        this.tasks = new DeviceTasks(setup, device, runDevice, blocks, machine, agent, this::report, fatal);
+        this.peers = new PeerExchange(setup.run().tag(), self, plane, runDevice, machine, this::report);
+        runDevice.setAnswerListener(prompt -> coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
     }
 
     StepMachine machine() {
@@ -101,16 +101,16 @@ final class StepEngine implements StepPort {
     WorkerProtocol.Offered offer() {
         boolean idle = machine.phase() == StepMachine.Phase.IDLE || machine.phase() == StepMachine.Phase.STOPPED;
         return new WorkerProtocol.Offered(
-                setup.run(), self, work.fingerprint(), plane.endpoint(), idle ? 0 : machine.generation(), peakFlops);
+                setup.run(), self, runDevice.fingerprint(), plane.endpoint(), idle ? 0 : machine.generation(), peakFlops);
     }
 
     // ---- from the coordinator
 
     void stop(long number) {
         if (number >= machine.generation()) {
-            tellOfLinks(links.stop());
+            reportLinkProblem(links.stop());
         }
-        voice.say(new WorkerProtocol.Stopped(setup.run(), self, number, machine.onStop(number)));
+        coordinator.send(new WorkerProtocol.Stopped(setup.run(), self, number, machine.onStop(number)));
     }
 
     void enter(GenerationPlan plan, List<Endpoint> endpoints, Endpoint feed, long nowNs) {
@@ -121,8 +121,8 @@ final class StepEngine implements StepPort {
             ExchangePlan exchange = new ExchangePlan(generation, tree);
             peers.enter(generation, exchange, endpoints, feed);
             links.enter(feed, nowNs);
-            blocks.want(0, -1, new LeafRange(0, 0));
-            work.roots().enterGeneration(exchange.nodes());
+            blocks.setWindow(0, -1, new LeafRange(0, 0));
+            runDevice.roots().enterGeneration(exchange.nodes());
             enterReduced(generation, exchange, endpoints);
         }
         machine.onPlan(plan, nowNs);
@@ -130,16 +130,16 @@ final class StepEngine implements StepPort {
 
     /** Marks the reduced buckets that other holders on this machine read directly from this member's memory. */
     private void enterReduced(Generation generation, ExchangePlan exchange, List<Endpoint> endpoints) {
-        int me = generation.indexOf(self);
+        int selfIndex = generation.indexOf(self);
         BitSet readByOthers = new BitSet();
         for (int b = 0; b < generation.buckets(); b++) {
             readByOthers.set(
-                    b, me >= 0 && exchange.reducedTo(me, b).stream().anyMatch(holder -> isHere(endpoints.get(holder))));
+                    b, selfIndex >= 0 && exchange.reducedReceivers(selfIndex, b).stream().anyMatch(holder -> isLocal(endpoints.get(holder))));
         }
-        work.reduced().enterGeneration(readByOthers);
+        runDevice.reduced().enterGeneration(readByOthers);
     }
 
-    private boolean isHere(Endpoint endpoint) {
+    private boolean isLocal(Endpoint endpoint) {
         return endpoint.machine().equals(plane.endpoint().machine());
     }
 
@@ -149,7 +149,7 @@ final class StepEngine implements StepPort {
 
     void tick(long nowNs) {
         if (tasks.validation() != null) {
-            tasks.validation().work(nowNs);
+            tasks.validation().poll(nowNs);
         }
         long parts = plane.counters().get(DataPlaneCounters.Counter.PARTS_IN);
         if (parts != partsIn) {
@@ -159,19 +159,19 @@ final class StepEngine implements StepPort {
         snapshots.tick(nowNs);
         machine.onTick(nowNs);
         peers.watch(links, nowNs);
-        tellOfLinks(links.refusal());
+        reportLinkProblem(links.refusal());
     }
 
-    private void tellOfLinks(Reason refusal) {
+    private void reportLinkProblem(Reason refusal) {
         if (!refusal.isEmpty()) {
-            voice.say(new WorkerProtocol.Unreached(setup.run(), self, refusal));
+            coordinator.send(new WorkerProtocol.Unreached(setup.run(), self, refusal));
         }
     }
 
     void close() {
         cancelCompute();
         peers.close();
-        work.pins().abandon();
+        runDevice.pins().abandon();
     }
 
     // ---- device
@@ -198,7 +198,7 @@ final class StepEngine implements StepPort {
 
     @Override
     public void validate(long generation, long step, LeafRange batches) {
-        tasks.validate(generation, step, batches, missing -> peers.askFeed(generation, missing, ValidationRun.STEP));
+        tasks.validate(generation, step, batches, missing -> peers.requestBlocks(generation, missing, ValidationRun.STEP));
     }
 
     @Override
@@ -228,34 +228,34 @@ final class StepEngine implements StepPort {
 
     @Override
     public void retainState(BitSet held) {
-        for (int b = held.nextClearBit(0); b < work.memory().buckets().size(); b = held.nextClearBit(b + 1)) {
-            work.pins().replacing(b);
+        for (int b = held.nextClearBit(0); b < runDevice.memory().buckets().size(); b = held.nextClearBit(b + 1)) {
+            runDevice.pins().beforeReplace(b);
         }
-        tasks.release(work.memory().retain(held));
+        tasks.release(runDevice.memory().retain(held));
         Generation generation = machine.plan().generation();
         ExchangePlan exchange = new ExchangePlan(generation, tree);
-        int me = machine.index();
-        tasks.release(work.roots()
+        int selfIndex = machine.index();
+        tasks.release(runDevice.roots()
                 .retainInbox(b ->
-                        generation.primary(b) == me || !exchange.sums(me, b).isEmpty()));
+                        generation.primary(b) == selfIndex || !exchange.sums(selfIndex, b).isEmpty()));
     }
 
     @Override
     public void snapshot(long generation, long step, long appliedSteps, int[] buckets) {
         List<Bucket> ranges = new ArrayList<>();
         for (int bucket : buckets) {
-            ranges.add(work.memory().buckets().bucket(bucket));
+            ranges.add(runDevice.memory().buckets().bucket(bucket));
         }
         snapshots.begin(
                 new SnapshotWriter.Snapshot(setup.run(), self, generation, step, appliedSteps, ranges), report -> {
-                    voice.say(report);
+                    coordinator.send(report);
                     machine.onSnapshotEnded(System.nanoTime());
                 });
     }
 
     @Override
     public void cancelSnapshot() {
-        work.pins().abandon();
+        runDevice.pins().abandon();
     }
 
     // ---- to peers
@@ -271,37 +271,37 @@ final class StepEngine implements StepPort {
     }
 
     @Override
-    public void ask(int peer, List<Item> missing) {
-        peers.ask(peer, missing);
+    public void requestItems(int peer, List<Item> missing) {
+        peers.requestMissing(peer, missing);
     }
 
     @Override
-    public void wantBlocks(long generation, long first, long last, LeafRange leaves) {
-        blocks.want(first, last, leaves);
+    public void requestBlocks(long generation, long first, long last, LeafRange leaves) {
+        blocks.setWindow(first, last, leaves);
         for (long step = first; step <= last; step++) {
-            boolean all = true;
+            boolean allPresent = true;
             for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                 if (blocks.has(step, leaf)) {
                     machine.onBlock(step, leaf, System.nanoTime());
                 } else {
-                    all = false;
+                    allPresent = false;
                 }
             }
-            if (!all) {
-                peers.askFeed(generation, leaves, step);
+            if (!allPresent) {
+                peers.requestBlocks(generation, leaves, step);
             }
         }
     }
 
     @Override
     public void report(StepNotice notice) {
-        voice.say(new WorkerProtocol.Notified(setup.run(), self, notice));
+        coordinator.send(new WorkerProtocol.Notified(setup.run(), self, notice));
     }
 
     // ---- from peers
 
     ByteBuffer destination(FrameKey key, int totalLength) {
-        if (!peers.concerns(key)) {
+        if (!peers.isCurrent(key)) {
             return null;
         }
         if (key.kind() == FrameKind.BLOCK && key.step() == ValidationRun.STEP) {
@@ -318,7 +318,7 @@ final class StepEngine implements StepPort {
     }
 
     void complete(FrameKey key, ByteBuffer memory, long nowNs) {
-        if (!peers.concerns(key)) {
+        if (!peers.isCurrent(key)) {
             return;
         }
         if (key.kind() != FrameKind.MISSING) {

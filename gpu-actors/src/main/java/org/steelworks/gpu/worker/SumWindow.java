@@ -13,7 +13,7 @@ final class SumWindow {
     private final Executor thread;
     private final Deque<Runnable> sums = new ArrayDeque<>();
     /** Held while a sum runs. */
-    private final Object turn = new Object();
+    private final Object runLock = new Object();
 
     private boolean open;
 
@@ -46,7 +46,7 @@ final class SumWindow {
     }
 
     private boolean runNext() {
-        synchronized (turn) {
+        synchronized (runLock) {
             Runnable sum = next();
             if (sum != null) {
                 sum.run();

@@ -14,49 +14,49 @@ final class ValidationRun {
     static final long STEP = 0;
 
     /** The maximum number of batches that are requested or in memory. */
-    private static final int AHEAD = 4;
+    private static final int PREFETCH = 4;
 
-    private static final long ASK_AGAIN_NS = 1_000_000_000L;
+    private static final long RETRY_NS = 1_000_000_000L;
 
     private final LeafRange batches;
     private final BlockMemory blocks;
-    private final Consumer<LeafRange> ask;
+    private final Consumer<LeafRange> request;
     private final BiConsumer<Integer, int[]> compute;
     private int next;
     private boolean computing;
-    private long askedNs;
+    private long requestedNs;
 
     /**
      * @param tokens the number of tokens in one batch
-     * @param ask requests batches from the feed. Lost batches are requested again.
-     * @param compute starts computing a batch's loss, and must lead to a call of {@link #done}
+     * @param request requests batches from the feed. Lost batches are requested again.
+     * @param compute starts computing a batch's loss, and must lead to a call of {@link #onComputed}
      */
-    ValidationRun(LeafRange batches, int tokens, Consumer<LeafRange> ask, BiConsumer<Integer, int[]> compute) {
+    ValidationRun(LeafRange batches, int tokens, Consumer<LeafRange> request, BiConsumer<Integer, int[]> compute) {
         this.batches = batches;
         this.blocks = new BlockMemory(tokens);
-        this.ask = ask;
+        this.request = request;
         this.compute = compute;
         this.next = batches.from();
     }
 
     /** Requests the missing batches. Call it periodically to retry. */
-    void work(long nowNs) {
-        if (askedNs == 0 || nowNs - askedNs > ASK_AGAIN_NS) {
-            askedNs = nowNs;
+    void poll(long nowNs) {
+        if (requestedNs == 0 || nowNs - requestedNs > RETRY_NS) {
+            requestedNs = nowNs;
             LeafRange window = window();
-            blocks.want(STEP, STEP, window);
+            blocks.setWindow(STEP, STEP, window);
             int missing = window.from();
             while (missing < window.to() && blocks.has(STEP, missing)) {
                 missing++;
             }
             if (missing < window.to()) {
-                ask.accept(new LeafRange(missing, window.to()));
+                request.accept(new LeafRange(missing, window.to()));
             }
         }
     }
 
     private LeafRange window() {
-        return new LeafRange(next, Math.min(batches.to(), next + AHEAD));
+        return new LeafRange(next, Math.min(batches.to(), next + PREFETCH));
     }
 
     ByteBuffer destination(int batch, int bytes) {
@@ -79,12 +79,12 @@ final class ValidationRun {
     }
 
     /** Called when a batch's loss has been computed. */
-    void done(int batch, long nowNs) {
+    void onComputed(int batch, long nowNs) {
         computing = false;
         next = batch + 1;
-        askedNs = 0;
+        requestedNs = 0;
         if (!ended()) {
-            work(nowNs);
+            poll(nowNs);
             tryCompute();
         }
     }

@@ -43,7 +43,7 @@ final class WeightGate {
      * @throws ComputeCancelled if the computation was cancelled
      */
     synchronized void await(int section) {
-        while (!cancelled && !whole(section)) {
+        while (!cancelled && !isComplete(section)) {
             try {
                 waiting = true;
                 wait();
@@ -64,7 +64,7 @@ final class WeightGate {
         return waiting;
     }
 
-    private boolean whole(int section) {
+    private boolean isComplete(int section) {
         if (!awaited.isEmpty()) {
             for (Bucket bucket : sections.get(section)) {
                 if (awaited.get(bucket.ordinal())) {

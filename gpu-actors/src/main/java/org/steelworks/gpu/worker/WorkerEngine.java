@@ -53,7 +53,7 @@ public final class WorkerEngine implements AutoCloseable {
 
     private final WorkerSettings settings;
     private final WorkerParts parts;
-    private final CoordinatorLink voice;
+    private final CoordinatorLink coordinator;
     private final Consumer<Throwable> fatal;
     private final DeviceThread device;
     private final AgentLoop loop;
@@ -63,7 +63,7 @@ public final class WorkerEngine implements AutoCloseable {
 
     private StepEngine engine;
     private SnapshotWriter snapshots;
-    private RunDevice work;
+    private RunDevice runDevice;
     private RunId run;
     /** The run whose memory the device is allocating, or null. */
     private RunId opening;
@@ -77,11 +77,11 @@ public final class WorkerEngine implements AutoCloseable {
             AeronSettings aeron,
             Path driverFolder,
             WorkerParts parts,
-            CoordinatorLink voice,
+            CoordinatorLink coordinator,
             Consumer<Throwable> fatal) {
         this.settings = settings;
         this.parts = parts;
-        this.voice = voice;
+        this.coordinator = coordinator;
         this.fatal = fatal;
         this.device = DeviceThread.startWithoutLibtorch(DEVICE_QUEUE);
         if (!Libtorch.dependsOnDevice()) {
@@ -100,7 +100,7 @@ public final class WorkerEngine implements AutoCloseable {
     }
 
     /** Handles a message from the coordinator. Thread-safe. */
-    public void hear(WorkerProtocol.ToWorker message) {
+    public void onMessage(WorkerProtocol.ToWorker message) {
         if (message instanceof WorkerProtocol.EnterRun enter) {
             loop.execute(() -> enterRun(enter.setup(), enter.member()));
         } else if (message instanceof WorkerProtocol.Stop stop) {
@@ -117,17 +117,17 @@ public final class WorkerEngine implements AutoCloseable {
     }
 
     /** Reports the counts of stale frames and open tensors once the device thread is free. Thread-safe. */
-    public void count() {
+    public void reportCounters() {
         var unused = device.submit(
                         "count tensors",
                         () -> library == null ? 0 : library.memory().openTensors())
-                .thenAccept(open -> voice.say(new WorkerProtocol.Counted(
+                .thenAccept(open -> coordinator.send(new WorkerProtocol.Counted(
                         ProcessHandle.current().pid(), plane.counters().refused(FrameRefusal.STALE), open)));
     }
 
-    private void inRun(RunId of, Runnable action) {
+    private void inRun(RunId runId, Runnable action) {
         loop.execute(() -> {
-            if (engine != null && of.equals(run)) {
+            if (engine != null && runId.equals(run)) {
                 action.run();
             }
         });
@@ -137,22 +137,22 @@ public final class WorkerEngine implements AutoCloseable {
         engine.enter(plan, endpoints, feed, System.nanoTime());
     }
 
-    private void leave(RunId left) {
-        if (left.equals(opening)) {
+    private void leave(RunId runId) {
+        if (runId.equals(opening)) {
             opening = null;
         }
-        if (left.equals(run)) {
+        if (runId.equals(run)) {
             leaveRun();
         }
     }
 
     private void enterRun(RunSetup setup, Member member) {
         if (engine != null && setup.run().equals(run)) {
-            voice.say(engine.offer());
+            coordinator.send(engine.offer());
             return;
         }
         if (setup.run().equals(opening)) {
-            voice.say(new WorkerProtocol.Opening(
+            coordinator.send(new WorkerProtocol.Opening(
                     member,
                     new Progress(
                             Activity.LOADING,
@@ -211,14 +211,14 @@ public final class WorkerEngine implements AutoCloseable {
         // free the previous run's gradients
         plane.reclaimMemory();
         DeviceThread.useThreads(setup.threadsOn(settings.threads()));
-        RunDevice work =
-                RunDevice.open(host, setup, new CountedSource(parts.source(setup)), plane.memory(), parts.judge(setup));
+        RunDevice runDevice =
+                RunDevice.open(host, setup, new CountedSource(parts.source(setup)), plane.memory(), parts.rewardFunction(setup));
         try {
-            double peakFlops = work.peakFlops();
-            work.reserve();
-            return new Opened(work, peakFlops);
+            double peakFlops = runDevice.peakFlops();
+            runDevice.reserve();
+            return new Opened(runDevice, peakFlops);
         } catch (RuntimeException e) {
-            work.close();
+            runDevice.close();
             throw e;
         }
     }
@@ -230,18 +230,18 @@ public final class WorkerEngine implements AutoCloseable {
             fatal.accept(error);
             return;
         }
-        boolean wanted = setup.run().equals(opening) && engine == null;
-        if (wanted) {
+        boolean stillNeeded = setup.run().equals(opening) && engine == null;
+        if (stillNeeded) {
             opening = null;
         } else if (error == null) {
             closeOnDevice(setup.run(), opened.work);
         }
-        if (!wanted) {
+        if (!stillNeeded) {
             return;
         }
         if (error != null) {
             LOG.error("run {} cannot be opened", setup.run(), error);
-            voice.say(new WorkerProtocol.Refused(
+            coordinator.send(new WorkerProtocol.Refused(
                     setup.run(),
                     member,
                     error instanceof Refusal refusal
@@ -250,13 +250,13 @@ public final class WorkerEngine implements AutoCloseable {
             return;
         }
         run = setup.run();
-        work = opened.work;
+        runDevice = opened.work;
         snapshots = new SnapshotWriter(
-                work.pins(), parts.sink(setup, member.worker().toString()), loop::execute);
+                runDevice.pins(), parts.sink(setup, member.worker().toString()), loop::execute);
         engine = new StepEngine(
-                setup, member, plane, device, work, snapshots, loop::execute, voice, fatal, opened.peakFlops);
+                setup, member, plane, device, runDevice, snapshots, loop::execute, coordinator, fatal, opened.peakFlops);
         offeredNs = System.nanoTime();
-        voice.say(engine.offer());
+        coordinator.send(engine.offer());
     }
 
     private void leaveRun() {
@@ -266,14 +266,14 @@ public final class WorkerEngine implements AutoCloseable {
         LOG.info("leaving run {}", run);
         engine.close();
         snapshots.close();
-        closeOnDevice(run, work);
+        closeOnDevice(run, runDevice);
         engine = null;
-        work = null;
+        runDevice = null;
         run = null;
     }
 
-    private void closeOnDevice(RunId of, RunDevice closing) {
-        var unused = device.submit("close run " + of, () -> {
+    private void closeOnDevice(RunId runId, RunDevice closing) {
+        var unused = device.submit("close run " + runId, () -> {
             closing.close();
             return null;
         });
@@ -287,10 +287,10 @@ public final class WorkerEngine implements AutoCloseable {
             if (engine != null && nowNs - tickedNs >= TICK_NS) {
                 tickedNs = nowNs;
                 engine.tick(nowNs);
-                long every = engine.machine().generation() == 0 ? OFFER_NS : OFFER_AGAIN_NS;
-                if (nowNs - offeredNs >= every) {
+                long intervalNs = engine.machine().generation() == 0 ? OFFER_NS : OFFER_AGAIN_NS;
+                if (nowNs - offeredNs >= intervalNs) {
                     offeredNs = nowNs;
-                    voice.say(engine.offer());
+                    coordinator.send(engine.offer());
                 }
             }
             return done;

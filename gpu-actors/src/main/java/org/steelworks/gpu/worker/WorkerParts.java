@@ -11,7 +11,7 @@ public interface WorkerParts {
     StateSource source(RunSetup setup);
 
     /** Returns a run's reward function, or null if the run has no rollouts. */
-    RewardFunction judge(RunSetup setup);
+    RewardFunction rewardFunction(RunSetup setup);
 
     /** Returns the writer for a run's snapshots. {@code member} names this worker's file. */
     SnapshotSink sink(RunSetup setup, String member);

@@ -25,7 +25,7 @@ import org.steelworks.gpu.vector.VectorModel;
 
 class BatchGeneratorTest {
     private static final int ROWS = 4;
-    private static final long ENOUGH = 1 << 28;
+    private static final long CACHE_BYTES = 1 << 28;
 
     /** Records the events of one sequence. */
     private static class Heard implements WritingListener {
@@ -53,8 +53,8 @@ class BatchGeneratorTest {
         }
 
         @Override
-        public void onEnd(Completion.End why) {
-            end = why;
+        public void onEnd(Completion.End reason) {
+            end = reason;
         }
 
         @Override
@@ -69,7 +69,7 @@ class BatchGeneratorTest {
         void run(SteelDecoder decoder, DeviceVectors weights);
     }
 
-    private static void with(String variant, Body body) {
+    private static void withModel(String variant, Body body) {
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, TinyModels.table(variant), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(TinyModels.weights(variant))) {
@@ -101,18 +101,18 @@ class BatchGeneratorTest {
         return new Generator.Request(5 + 3 * number, sampling, Set.of(), 2, promptAlternatives);
     }
 
-    private static List<Heard> write(BatchGenerator<?> generator, int promptAlternatives, int... numbers) {
+    private static List<Heard> generate(BatchGenerator<?> generator, int promptAlternatives, int... numbers) {
         List<int[]> prompts = prompts();
-        List<Heard> heard = new ArrayList<>();
+        List<Heard> recorded = new ArrayList<>();
         for (int number : numbers) {
-            Heard one = new Heard();
-            heard.add(one);
-            generator.begin(prompts.get(number), request(number, promptAlternatives), one, () -> false);
+            Heard recorder = new Heard();
+            recorded.add(recorder);
+            generator.begin(prompts.get(number), request(number, promptAlternatives), recorder, () -> false);
         }
         while (generator.open() > 0) {
             generator.advance();
         }
-        return heard;
+        return recorded;
     }
 
     @ParameterizedTest
@@ -125,25 +125,25 @@ class BatchGeneratorTest {
                 "softmoe_v2_raw_slots2",
                 "softmoe_v3_senet"
             })
-    void theBitsOfATextDoNotDependOnItsNeighbours(String variant) {
-        with(variant, (decoder, weights) -> {
-            List<List<String>> alone = new ArrayList<>();
+    void shouldBeBitExactRegardlessOfOtherSequences(String variant) {
+        withModel(variant, (decoder, weights) -> {
+            List<List<String>> unbatched = new ArrayList<>();
             for (int number = 0; number < prompts().size(); number++) {
                 try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), ROWS)) {
-                    Heard heard = write(generator, 1, number).get(0);
-                    assertThat(heard.failure).isNull();
-                    assertThat(heard.end).isEqualTo(Completion.End.LENGTH);
-                    assertThat(heard.ids).hasSize(5 + 3 * number);
-                    alone.add(heard.bits);
+                    Heard recorded = generate(generator, 1, number).get(0);
+                    assertThat(recorded.failure).isNull();
+                    assertThat(recorded.end).isEqualTo(Completion.End.LENGTH);
+                    assertThat(recorded.ids).hasSize(5 + 3 * number);
+                    unbatched.add(recorded.bits);
                 }
             }
             // use a different order and a prefix cache, which the second round hits
-            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, ENOUGH), ROWS)) {
+            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), ROWS)) {
                 int[] order = {6, 2, 5, 4, 0, 7, 3, 1};
                 for (int round = 0; round < 2; round++) {
-                    List<Heard> together = write(generator, 1, order);
+                    List<Heard> batched = generate(generator, 1, order);
                     for (int i = 0; i < order.length; i++) {
-                        assertThat(together.get(i).bits).isEqualTo(alone.get(order[i]));
+                        assertThat(batched.get(i).bits).isEqualTo(unbatched.get(order[i]));
                     }
                 }
             }
@@ -155,39 +155,39 @@ class BatchGeneratorTest {
     void theCpuDecodersBitsDependNeitherOnNeighboursNorOnRowsThreadsOrCachedPrefixes(int scored) throws IOException {
         PackedWeights weights = new PackedWeights(TinyModels.table("raw_raw_gqa2"), false);
         weights.fill(PackedWeights.Source.of(TinyModels.weights("raw_raw_gqa2")));
-        try (VectorModel one = new VectorModel(weights, 1);
-                VectorModel three = new VectorModel(weights, 3)) {
-            List<Heard> alone = IntStream.range(0, prompts().size())
-                    .mapToObj(number -> write(new BatchGenerator<>(new VectorDecoder(one, 0), 1), scored, number)
+        try (VectorModel oneThread = new VectorModel(weights, 1);
+                VectorModel threeThreads = new VectorModel(weights, 3)) {
+            List<Heard> unbatched = IntStream.range(0, prompts().size())
+                    .mapToObj(number -> generate(new BatchGenerator<>(new VectorDecoder(oneThread, 0), 1), scored, number)
                             .get(0))
                     .toList();
-            BatchGenerator<?> generator = new BatchGenerator<>(new VectorDecoder(three, ENOUGH), 5);
+            BatchGenerator<?> generator = new BatchGenerator<>(new VectorDecoder(threeThreads, CACHE_BYTES), 5);
             int[] order = {6, 2, 5, 5, 4, 0, 7, 3, 1, 7};
             for (int round = 0; round < 2; round++) {
-                List<Heard> together = write(generator, scored, order);
+                List<Heard> batched = generate(generator, scored, order);
                 for (int i = 0; i < order.length; i++) {
-                    assertThat(together.get(i).ids).hasSize(5 + 3 * order[i]);
-                    assertThat(together.get(i).prompt)
+                    assertThat(batched.get(i).ids).hasSize(5 + 3 * order[i]);
+                    assertThat(batched.get(i).prompt)
                             .hasSize(scored < 0 ? 0 : prompts().get(order[i]).length - 1);
-                    assertThat(together.get(i).bits).isEqualTo(alone.get(order[i]).bits);
+                    assertThat(batched.get(i).bits).isEqualTo(unbatched.get(order[i]).bits);
                 }
             }
         }
     }
 
     @Test
-    void scoresOfAPromptAreThoseOfOnePass() {
-        with("raw_raw_gqa2", (decoder, weights) -> {
+    void shouldScoreAPromptLikeASingleForwardPass() {
+        withModel("raw_raw_gqa2", (decoder, weights) -> {
             SequenceScores scores = new SequenceScores(decoder, weights);
-            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, ENOUGH), ROWS)) {
-                List<Heard> heard = write(generator, 1, 5, 4);
-                for (int i = 0; i < heard.size(); i++) {
+            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), ROWS)) {
+                List<Heard> recorded = generate(generator, 1, 5, 4);
+                for (int i = 0; i < recorded.size(); i++) {
                     int[] prompt = prompts().get(5 - i);
                     float[] expected =
                             scores.logProbs(List.of(prompt), () -> false).get(0);
-                    assertThat(heard.get(i).prompt).hasSize(prompt.length - 1);
+                    assertThat(recorded.get(i).prompt).hasSize(prompt.length - 1);
                     for (int t = 0; t < expected.length; t++) {
-                        TopLogProbs score = heard.get(i).prompt.get(t);
+                        TopLogProbs score = recorded.get(i).prompt.get(t);
                         // the matmul shapes differ, and the logit noise in the goldens is below 1e-4
                         assertThat(score.logProb()).isCloseTo(expected[t], within(1e-4));
                         assertThat(score.logProbs()[0]).isGreaterThanOrEqualTo(score.logProb());
@@ -199,46 +199,46 @@ class BatchGeneratorTest {
     }
 
     @Test
-    void logitsOfAPromptDoNotDependOnWhatWasReadBefore() {
-        with("raw_raw_gqa2", (decoder, weights) -> {
-            SequenceScores whole = new SequenceScores(decoder, weights);
-            List<float[]> alone = new ArrayList<>();
+    void shouldGiveTheSameLogitsWithAPrefixCache() {
+        withModel("raw_raw_gqa2", (decoder, weights) -> {
+            SequenceScores singlePass = new SequenceScores(decoder, weights);
+            List<float[]> unbatched = new ArrayList<>();
             for (int[] prompt : prompts()) {
-                alone.add(new TorchDecoder(decoder, weights, 0)
+                unbatched.add(new TorchDecoder(decoder, weights, 0)
                         .read(prompt, -1, () -> false)
                         .logits());
-                float[] expected = whole.nextTokenLogits(prompt, () -> false);
+                float[] expected = singlePass.nextTokenLogits(prompt, () -> false);
                 for (int id = 0; id < expected.length; id++) {
-                    assertThat((double) alone.get(alone.size() - 1)[id]).isCloseTo(expected[id], within(1e-4));
+                    assertThat((double) unbatched.get(unbatched.size() - 1)[id]).isCloseTo(expected[id], within(1e-4));
                 }
             }
-            TorchDecoder cached = new TorchDecoder(decoder, weights, ENOUGH);
+            TorchDecoder cached = new TorchDecoder(decoder, weights, CACHE_BYTES);
             for (int number : new int[] {4, 5, 7, 0, 4, 2, 7, 5, 1, 3, 6}) {
                 assertThat(cached.read(prompts().get(number), -1, () -> false).logits())
-                        .isEqualTo(alone.get(number));
+                        .isEqualTo(unbatched.get(number));
             }
             cached.clear();
         });
     }
 
     @Test
-    void aShortTextDoesNotWaitForLongOnes() {
-        with("raw_raw", (decoder, weights) -> {
+    void shouldFinishAShortSequenceBeforeLongOnes() {
+        withModel("raw_raw", (decoder, weights) -> {
             List<Integer> finished = new ArrayList<>();
             try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), 2)) {
                 for (int number = 0; number < 6; number++) {
                     int length = number == 5 ? 4 : 100;
                     int name = number;
-                    Heard heard = new Heard() {
+                    Heard recorded = new Heard() {
                         @Override
-                        public void onEnd(Completion.End why) {
+                        public void onEnd(Completion.End reason) {
                             finished.add(name);
                         }
                     };
                     generator.begin(
                             new int[] {number + 1},
                             new Generator.Request(length, Sampling.GREEDY, Set.of()),
-                            heard,
+                            recorded,
                             () -> false);
                 }
                 int rounds = 0;
@@ -254,20 +254,20 @@ class BatchGeneratorTest {
     }
 
     @Test
-    void whoGoesLeavesTheOthersAlone() {
-        with("raw_raw", (decoder, weights) -> {
+    void shouldCancelASequenceWithoutAffectingOthers() {
+        withModel("raw_raw", (decoder, weights) -> {
             try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), 2)) {
-                Heard leaving = new Heard();
-                Heard staying = new Heard();
+                Heard cancelled = new Heard();
+                Heard continuing = new Heard();
                 Generator.Request request = new Generator.Request(20, Sampling.GREEDY, Set.of());
-                generator.begin(new int[] {1, 2}, request, leaving, () -> leaving.ids.size() >= 5);
-                generator.begin(new int[] {3}, request, staying, () -> false);
+                generator.begin(new int[] {1, 2}, request, cancelled, () -> cancelled.ids.size() >= 5);
+                generator.begin(new int[] {3}, request, continuing, () -> false);
                 while (generator.open() > 0) {
                     generator.advance();
                 }
-                assertThat(leaving.ids).hasSize(5);
-                assertThat(leaving.failure).isInstanceOf(ComputeCancelled.class);
-                assertThat(staying.ids).hasSize(20);
+                assertThat(cancelled.ids).hasSize(5);
+                assertThat(cancelled.failure).isInstanceOf(ComputeCancelled.class);
+                assertThat(continuing.ids).hasSize(20);
                 Heard unfinished = new Heard();
                 generator.begin(new int[] {3}, request, unfinished, () -> false);
                 generator.advance();
@@ -278,11 +278,11 @@ class BatchGeneratorTest {
     }
 
     @Test
-    void biasAndPenaltiesChangeWhatIsWritten() {
-        with("raw_raw", (decoder, weights) -> {
-            int[] plain = write(decoder, weights, Adjustments.NONE);
-            int[] forced = write(decoder, weights, new Adjustments(0, 0, Map.of(17, 100.0)));
-            int[] onceEach = write(decoder, weights, new Adjustments(0, 100, Map.of(17, 90.0)));
+    void shouldApplyBiasAndPenalties() {
+        withModel("raw_raw", (decoder, weights) -> {
+            int[] plain = generate(decoder, weights, Adjustments.NONE);
+            int[] forced = generate(decoder, weights, new Adjustments(0, 0, Map.of(17, 100.0)));
+            int[] onceEach = generate(decoder, weights, new Adjustments(0, 100, Map.of(17, 90.0)));
             assertThat(plain).isNotEqualTo(forced);
             assertThat(forced).containsOnly(17);
             assertThat(onceEach[0]).isEqualTo(17);
@@ -290,7 +290,7 @@ class BatchGeneratorTest {
         });
     }
 
-    private static int[] write(SteelDecoder decoder, DeviceVectors weights, Adjustments adjustments) {
+    private static int[] generate(SteelDecoder decoder, DeviceVectors weights, Adjustments adjustments) {
         return new Generator(new TorchDecoder(decoder, weights, 0))
                 .generate(
                         new int[] {5, 17, 17},

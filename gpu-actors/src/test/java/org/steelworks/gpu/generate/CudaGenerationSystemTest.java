@@ -67,7 +67,7 @@ class CudaGenerationSystemTest {
     private static final int ROWS = 4;
 
     @AfterEach
-    void restoreTheCard() {
+    void restoreGpu() {
         StandIn.configure(StandIn.H800, StandIn.MEMORY);
     }
 
@@ -77,32 +77,32 @@ class CudaGenerationSystemTest {
     void aPromptOfTwoChunksGivesTheCpusScoresAndLogits(TrainSpec.Precision precision, double tolerance) {
         List<List<float[]>> results = new ArrayList<>();
         for (Placement placement : List.of(Placement.HOST, Placement.CUDA)) {
-            with(placement, precision, tiny(1), (network, weights) -> {
+            withModel(placement, precision, tiny(1), (network, weights) -> {
                 TorchDecoder decoder = new TorchDecoder(network, weights, 0);
                 int[] prompt = tokens(1, 1100);
                 List<TopLogProbs> scores = decoder.read(prompt, 1, () -> false).scores();
                 float[] logProbs = new float[scores.size()];
                 IntStream.range(0, logProbs.length)
                         .forEach(i -> logProbs[i] = (float) scores.get(i).logProb());
-                results.add(List.of(logProbs, alone(decoder, prompt)));
+                results.add(List.of(logProbs, unbatchedLogits(decoder, prompt)));
             });
         }
         for (int i = 0; i < 2; i++) {
-            assertThat(distance(results.get(1).get(i), results.get(0).get(i))).isLessThan(tolerance);
+            assertThat(relativeError(results.get(1).get(i), results.get(0).get(i))).isLessThan(tolerance);
         }
     }
 
     /** Sequences of many sizes start and finish, so the KV pool grows, reuses gaps and compacts. */
     @Test
     void aSequenceKeepsItsBitsWhileOthersComeAndGo() {
-        with(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+        withModel(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
             Random random = new Random(1);
             List<int[]> prompts = IntStream.range(0, 30)
                     .mapToObj(i -> tokens(i, 1 + random.nextInt(5 + 4 * i)))
                     .toList();
             List<float[]> expected =
-                    prompts.stream().map(prompt -> alone(decoder, prompt)).toList();
+                    prompts.stream().map(prompt -> unbatchedLogits(decoder, prompt)).toList();
             List<SequenceState> open = new ArrayList<>();
             for (int[] prompt : prompts) {
                 open.add(prefilled(decoder, prompt));
@@ -125,7 +125,7 @@ class CudaGenerationSystemTest {
 
     @Test
     void thePrefixCacheKeepsOnlyWholeChunksAndChangesNoBit() {
-        with(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+        withModel(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
             TorchDecoder decoder =
                     new TorchDecoder(network, weights, network.decoding().cacheBytes(1024));
             float[] first = decoder.read(tokens(1, 1030), -1, () -> false).logits();
@@ -142,9 +142,9 @@ class CudaGenerationSystemTest {
     /** The larger pool has two layers of 98 MiB, and only the first one fits. */
     @Test
     void aCacheThatDoesNotFitLeavesTheOthersIntact() {
-        with(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+        withModel(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
-            float[] expected = alone(decoder, tokens(1, 20));
+            float[] expected = unbatchedLogits(decoder, tokens(1, 20));
             SequenceState open = prefilled(decoder, tokens(1, 20));
             double before = StandIn.figures().get("device bytes");
             StandIn.configure(StandIn.H800, (long) before + (150 << 20));
@@ -160,18 +160,18 @@ class CudaGenerationSystemTest {
     void aTiedHeadFollowsNewWeights() {
         FlatVectors host = tiny(1);
         FlatVectors updated = tiny(2);
-        with(Placement.CUDA, BF16_MIXED, host, (network, weights) -> {
+        withModel(Placement.CUDA, BF16_MIXED, host, (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
-            float[] before = alone(decoder, tokens(1, 5));
+            float[] before = unbatchedLogits(decoder, tokens(1, 5));
             for (int v = 0; v < host.buffers().size(); v++) {
                 host.bytes(v).put(updated.bytes(v));
             }
-            weights.stale();
+            weights.markStale();
             weights.load();
             try (DeviceVectors fresh = network.bind(updated)) {
-                assertThat(alone(decoder, tokens(1, 5)))
+                assertThat(unbatchedLogits(decoder, tokens(1, 5)))
                         .isNotEqualTo(before)
-                        .isEqualTo(alone(new TorchDecoder(network, fresh, 0), tokens(1, 5)));
+                        .isEqualTo(unbatchedLogits(new TorchDecoder(network, fresh, 0), tokens(1, 5)));
             }
         });
     }
@@ -197,7 +197,7 @@ class CudaGenerationSystemTest {
     @Test
     @ExtendWith(StandIn.OnlyCounting.class)
     void aLargeModelStaysWithinItsLaunches() {
-        with(Placement.CUDA, BF16_MIXED, unset(LARGE, DType.BF16), (network, weights) -> {
+        withModel(Placement.CUDA, BF16_MIXED, zeroWeights(LARGE, DType.BF16), (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
             StandIn.Figures step = step(decoder, 32);
             assertThat(step.launches("")).isLessThanOrEqualTo(1365);
@@ -215,8 +215,8 @@ class CudaGenerationSystemTest {
     void aTiedHeadAddsNoLaunchToAStep() {
         List<Long> launches = new ArrayList<>();
         for (boolean tied : List.of(false, true)) {
-            FlatVectors host = unset(TINY.toBuilder().tied(tied).build(), DType.BF16);
-            with(
+            FlatVectors host = zeroWeights(TINY.toBuilder().tied(tied).build(), DType.BF16);
+            withModel(
                     Placement.CUDA,
                     BF16_MIXED,
                     host,
@@ -235,10 +235,10 @@ class CudaGenerationSystemTest {
                 .tied(true)
                 .feedForward(FeedForwardSpec.swiGlu(4096))
                 .build();
-        with(
+        withModel(
                 Placement.CUDA,
                 precision,
-                unset(model, precision == BF16_MIXED ? DType.BF16 : DType.F32),
+                zeroWeights(model, precision == BF16_MIXED ? DType.BF16 : DType.F32),
                 (network, weights) -> {
                     int positions = 40_000;
                     long caches = network.decoding().cacheBytes(positions);
@@ -250,7 +250,7 @@ class CudaGenerationSystemTest {
                     for (int request = 0; request < 25; request++) {
                         int length = 1 + random.nextInt(model.maxPositions() - 1);
                         while (open.stream()
-                                                .map(text -> text.cache)
+                                                .map(sequence -> sequence.cache)
                                                 .mapToInt(KvCache::capacity)
                                                 .sum()
                                         + length
@@ -266,7 +266,7 @@ class CudaGenerationSystemTest {
     }
 
     /** Also checks that the body leaves no tensor open. */
-    private static void with(
+    private static void withModel(
             Placement placement,
             TrainSpec.Precision precision,
             FlatVectors host,
@@ -285,7 +285,7 @@ class CudaGenerationSystemTest {
         return FlatVectors.initial(ParameterTable.of(TINY), seed);
     }
 
-    private static FlatVectors unset(ModelSpec model, DType matrices) {
+    private static FlatVectors zeroWeights(ModelSpec model, DType matrices) {
         ByteBuffer zeros = AlignedBuffers.allocate(1 << 16);
         return FlatVectors.repeating(ParameterTable.of(model), matrices, zeros);
     }
@@ -296,17 +296,17 @@ class CudaGenerationSystemTest {
 
     /** Prefills a sequence with capacity for one more token. */
     private static SequenceState prefilled(TorchDecoder decoder, int[] prompt) {
-        SequenceState text = decoder.open(prompt, prompt.length + 1, -1);
-        while (text.cache.length() < prompt.length) {
-            decoder.prefill(text, List.of(), () -> false);
+        SequenceState sequence = decoder.open(prompt, prompt.length + 1, -1);
+        while (sequence.cache.length() < prompt.length) {
+            decoder.prefill(sequence, List.of(), () -> false);
         }
-        return text;
+        return sequence;
     }
 
     /** The logits of a step after the prompt. */
-    private static float[] alone(TorchDecoder decoder, int[] prompt) {
-        try (SequenceState text = prefilled(decoder, prompt)) {
-            float[] logits = decoder.step(List.of(text), new int[1], ROWS).get(0);
+    private static float[] unbatchedLogits(TorchDecoder decoder, int[] prompt) {
+        try (SequenceState sequence = prefilled(decoder, prompt)) {
+            float[] logits = decoder.step(List.of(sequence), new int[1], ROWS).get(0);
             assertThat(logits).doesNotContain(Float.NaN);
             return logits;
         }
@@ -322,11 +322,11 @@ class CudaGenerationSystemTest {
     }
 
     /** The L2 error relative to the norm of the expected values. */
-    private static double distance(float[] found, float[] expected) {
+    private static double relativeError(float[] actual, float[] expected) {
         double difference = 0;
         double norm = 0;
         for (int i = 0; i < expected.length; i++) {
-            difference += Math.pow(found[i] - expected[i], 2);
+            difference += Math.pow(actual[i] - expected[i], 2);
             norm += Math.pow(expected[i], 2);
         }
         return Math.sqrt(difference / norm);

@@ -47,7 +47,7 @@ class GenerationGoldenTest {
 
     @ParameterizedTest
     @MethodSource("variants")
-    void tokensOfTheOriginal(String variant) {
+    void shouldMatchSteelLlmTokens(String variant) {
         JsonNode prompts =
                 GoldenFiles.json(FOLDER + "generation/greedy.json").get(variant).get("prompts");
         assertThat(prompts).hasSize(3);
@@ -59,7 +59,7 @@ class GenerationGoldenTest {
                     int[] prompt = ids("prompt." + i);
                     JsonNode expected = prompts.get(i);
                     checkCached(new Generator(new TorchDecoder(decoder, weights, 0)), prompt, expected);
-                    checkWhole(new SequenceScores(decoder, weights), prompt, expected);
+                    checkUncached(new SequenceScores(decoder, weights), prompt, expected);
                 }
             }
         });
@@ -86,22 +86,22 @@ class GenerationGoldenTest {
     }
 
     /** Computes each token without a KV cache, which gives different results for the non-causal variants. */
-    private static void checkWhole(SequenceScores scores, int[] prompt, JsonNode expected) {
+    private static void checkUncached(SequenceScores scores, int[] prompt, JsonNode expected) {
         int[] tokens = GoldenFiles.ints(expected.get("greedy_no_cache"));
-        int[] text = prompt;
+        int[] sequence = prompt;
         for (int token : tokens) {
-            assertThat(SamplingRule.largest(scores.nextTokenLogits(text, () -> false)))
+            assertThat(SamplingRule.largest(scores.nextTokenLogits(sequence, () -> false)))
                     .isEqualTo(token);
-            text = Arrays.copyOf(text, text.length + 1);
-            text[text.length - 1] = token;
+            sequence = Arrays.copyOf(sequence, sequence.length + 1);
+            sequence[sequence.length - 1] = token;
         }
     }
 
     @Test
-    void distributionsOfTheOriginal() {
+    void shouldMatchSteelLlmDistributions() {
         JsonNode sampler = GoldenFiles.json(FOLDER + "generation/sampler.json");
-        for (JsonNode drawn : sampler.get("cases")) {
-            String key = "sampler." + drawn.get("key").asText();
+        for (JsonNode testCase : sampler.get("cases")) {
+            String key = "sampler." + testCase.get("key").asText();
             float[] logits = GoldenFiles.floats(golden.get(key + ".logits"));
             float[] expected = GoldenFiles.floats(golden.get(key + ".probs"));
             for (int s = 0; s < sampler.get("settings").size(); s++) {
@@ -122,7 +122,7 @@ class GenerationGoldenTest {
                     kept += actual[token] > 0 ? 1 : 0;
                 }
                 assertThat(kept)
-                        .isEqualTo(drawn.get("dists").get(s).get("n_kept").asInt());
+                        .isEqualTo(testCase.get("dists").get(s).get("n_kept").asInt());
             }
         }
     }

@@ -35,11 +35,11 @@ class GeneratorTest {
         void run(SteelDecoder decoder, DeviceVectors weights);
     }
 
-    private static void with(String variant, Body body) {
-        with(Placement.HOST, variant, body);
+    private static void withModel(String variant, Body body) {
+        withModel(Placement.HOST, variant, body);
     }
 
-    private static void with(Placement placement, String variant, Body body) {
+    private static void withModel(Placement placement, String variant, Body body) {
         OnDevice.run(placement, library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, TinyModels.table(variant), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(TinyModels.weights(variant))) {
@@ -55,17 +55,17 @@ class GeneratorTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_raw_gqa2"})
-    void greedyTokensOfTheOriginal(String variant) {
+    void shouldMatchSteelLlmGreedyTokens(String variant) {
         checkGreedy(Placement.HOST, variant);
     }
 
     @Test
-    void theSameTokensOnADeviceWithMemoryOfItsOwn() {
+    void shouldGenerateTheSameTokensWithSeparateDeviceMemory() {
         checkGreedy(Placement.HOST_APART, "raw_raw_gqa2");
     }
 
     private void checkGreedy(Placement placement, String variant) {
-        with(placement, variant, (decoder, weights) -> {
+        withModel(placement, variant, (decoder, weights) -> {
             Generator generator = new Generator(new TorchDecoder(decoder, weights, 0));
             for (int i = 0; i < greedy.get(variant).size(); i++) {
                 JsonNode expected = greedy.get(variant).get(i);
@@ -75,7 +75,7 @@ class GeneratorTest {
                         Generator.TokenListener.ALL,
                         () -> false);
                 assertThat(all.ids()).isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache")));
-                assertThat(all.end()).isEqualTo(Completion.End.LENGTH);
+                assertThat(all.finishReason()).isEqualTo(Completion.End.LENGTH);
                 for (int t = 0; t < NEW_TOKENS; t++) {
                     // fp32 logits of both sides differ by up to 1e-5 per the goldens' noise.
                     assertThat(all.tokens().get(t).alternatives().orElseThrow().logProb())
@@ -96,7 +96,7 @@ class GeneratorTest {
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_raw_gqa2"})
     void greedyTokensWithoutACache(String variant) {
-        with(variant, (decoder, weights) -> {
+        withModel(variant, (decoder, weights) -> {
             SequenceScores scores = new SequenceScores(decoder, weights);
             for (int i = 0; i < greedy.get(variant).size(); i++) {
                 int[] ids = prompt(i);
@@ -114,7 +114,7 @@ class GeneratorTest {
 
     @Test
     void aStopTokenEndsTheCompletionAndStaysInIt() {
-        with("raw_raw", (decoder, weights) -> {
+        withModel("raw_raw", (decoder, weights) -> {
             int[] expected = GoldenFiles.ints(greedy.get("raw_raw").get(0).get("greedy_kv_cache"));
             Completion stopped = new Generator(new TorchDecoder(decoder, weights, 0))
                     .generate(
@@ -123,13 +123,13 @@ class GeneratorTest {
                             Generator.TokenListener.ALL,
                             () -> false);
             assertThat(stopped.ids()).containsExactly(Arrays.copyOf(expected, 4));
-            assertThat(stopped.end()).isEqualTo(Completion.End.STOP_TOKEN);
+            assertThat(stopped.finishReason()).isEqualTo(Completion.End.STOP_TOKEN);
         });
     }
 
     @Test
     void drawsRepeatForASeedAndDifferForAnother() {
-        with("raw_raw", (decoder, weights) -> {
+        withModel("raw_raw", (decoder, weights) -> {
             Generator generator = new Generator(new TorchDecoder(decoder, weights, 0));
             List<int[]> completions = new ArrayList<>();
             for (long seed : new long[] {1, 1, 2}) {
@@ -147,8 +147,8 @@ class GeneratorTest {
     }
 
     @Test
-    void theLongestSequenceIsNotPassed() {
-        with("raw_raw", (decoder, weights) -> {
+    void shouldStopAtTheContextLength() {
+        withModel("raw_raw", (decoder, weights) -> {
             int[] prompt = new int[decoder.table().spec().maxPositions() - 2];
             Completion completion = new Generator(new TorchDecoder(decoder, weights, 0))
                     .generate(
@@ -157,7 +157,7 @@ class GeneratorTest {
                             Generator.TokenListener.ALL,
                             () -> false);
             assertThat(completion.tokens()).hasSize(3);
-            assertThat(completion.end()).isEqualTo(Completion.End.MAX_POSITIONS);
+            assertThat(completion.finishReason()).isEqualTo(Completion.End.MAX_POSITIONS);
             assertThatThrownBy(() -> new Generator(new TorchDecoder(decoder, weights, 0))
                             .generate(
                                     new int[257],
@@ -169,35 +169,35 @@ class GeneratorTest {
     }
 
     @Test
-    void aListenerHearsTokensAtOnceAndMayEndIt() {
-        with("raw_raw", (decoder, weights) -> {
-            List<Integer> heard = new ArrayList<>();
+    void shouldStreamTokensAndLetTheListenerStop() {
+        withModel("raw_raw", (decoder, weights) -> {
+            List<Integer> received = new ArrayList<>();
             Completion completion = new Generator(new TorchDecoder(decoder, weights, 0))
                     .generate(
                             prompt(0),
                             new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of()),
                             token -> {
-                                heard.add(token.id());
-                                return heard.size() < 5;
+                                received.add(token.id());
+                                return received.size() < 5;
                             },
                             () -> false);
-            assertThat(completion.end()).isEqualTo(Completion.End.LISTENER);
+            assertThat(completion.finishReason()).isEqualTo(Completion.End.LISTENER);
             assertThat(completion.ids())
                     .hasSize(5)
-                    .isEqualTo(heard.stream().mapToInt(x -> x).toArray());
+                    .isEqualTo(received.stream().mapToInt(x -> x).toArray());
         });
     }
 
     @Test
-    void logProbsOfABatchAreThoseOfTheCompletions() {
-        with("raw_raw_gqa2", (decoder, weights) -> {
+    void shouldMatchGenerationLogProbsInABatchedPass() {
+        withModel("raw_raw_gqa2", (decoder, weights) -> {
             List<int[]> sequences = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
-                int[] written =
+                int[] generated =
                         GoldenFiles.ints(greedy.get("raw_raw_gqa2").get(i).get("greedy_kv_cache"));
                 int[] prompt = prompt(i);
                 int[] sequence = Arrays.copyOf(prompt, prompt.length + NEW_TOKENS);
-                System.arraycopy(written, 0, sequence, prompt.length, NEW_TOKENS);
+                System.arraycopy(generated, 0, sequence, prompt.length, NEW_TOKENS);
                 sequences.add(sequence);
             }
             List<float[]> logProbs = new SequenceScores(decoder, weights).logProbs(sequences, () -> false);
@@ -213,7 +213,7 @@ class GeneratorTest {
     }
 
     @Test
-    void generatingLeavesNoTensorsBehind() {
+    void shouldNotLeakTensors() {
         OnDevice.run(library -> {
             try (SteelDecoder decoder =
                             new SteelDecoder(library, TinyModels.table("raw_raw"), TrainSpec.Precision.FP32);

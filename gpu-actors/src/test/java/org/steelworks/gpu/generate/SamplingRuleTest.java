@@ -63,7 +63,7 @@ class SamplingRuleTest {
     }
 
     @Test
-    void tiesOfTheLastKeptLogitStay() {
+    void shouldKeepTiesAtTheTopKBoundary() {
         float[] logits = GoldenFiles.floats(golden.get("sampler.ties.logits"));
         int[] context = ints(golden.get("sampler.ties.ids"));
         assertDistribution(
@@ -99,7 +99,7 @@ class SamplingRuleTest {
     }
 
     @Test
-    void theEdgesOfADrawAreTokensThatWereKept() {
+    void shouldNeverSampleAZeroProbabilityToken() {
         double[] probabilities = {0, 0.5, 0, 0.5, 0};
         assertThat(SamplingRule.choose(probabilities, 0)).isEqualTo(1);
         assertThat(SamplingRule.choose(probabilities, 0.5)).isEqualTo(3);

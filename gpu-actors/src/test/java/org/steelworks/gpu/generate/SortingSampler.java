@@ -7,18 +7,18 @@ final class SortingSampler {
     private SortingSampler() {}
 
     /**
-     * Samples the token after {@code context}. The last {@code draw} tokens of the context were generated, and the rest
+     * Samples the token after {@code context}. The last {@code generated} tokens of the context were generated, and the rest
      * is the prompt.
      */
-    static int next(float[] logits, int[] context, Sampling sampling, int draw) {
+    static int next(float[] logits, int[] context, Sampling sampling, int generated) {
         float[] penalised = penalise(logits, context, sampling.repetitionPenalty());
         if (!sampling.adjustments().equals(Adjustments.NONE)) {
-            sampling.adjustments().apply(penalised, Arrays.copyOfRange(context, context.length - draw, context.length));
+            sampling.adjustments().apply(penalised, Arrays.copyOfRange(context, context.length - generated, context.length));
         }
         if (sampling.greedy()) {
             return largest(penalised);
         }
-        return choose(filtered(penalised, sampling), SamplingRule.uniform(sampling.seed(), draw));
+        return choose(filtered(penalised, sampling), SamplingRule.uniform(sampling.seed(), generated));
     }
 
     /** Probability of every token; exactly 0 for those left out. The temperature must not be 0. */

@@ -64,7 +64,7 @@ class DeviceThreadTest {
     }
 
     @Test
-    void closingRunsWhatWaitsAndRefusesTheRest() {
+    void shouldRunQueuedTasksOnCloseAndRejectNewOnes() {
         DeviceThread device = DeviceThread.start(DeviceSettings.DEFAULT);
         CompletableFuture<Integer> waiting = device.submit("waiting", () -> 3);
         device.close();

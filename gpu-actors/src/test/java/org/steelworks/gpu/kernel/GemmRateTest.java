@@ -9,7 +9,7 @@ import org.steelworks.gpu.fixture.OnDevice;
 
 class GemmRateTest {
     @Test
-    void shouldTakeTheFastestProduct() {
+    void shouldUseTheFastestMatmul() {
         AtomicLong nowNs = new AtomicLong();
         AtomicLong call = new AtomicLong();
         OnDevice.run(library -> {
@@ -25,7 +25,7 @@ class GemmRateTest {
     }
 
     @Test
-    void shouldMeasureWhatAProcessorCoreCanDo() {
+    void shouldMeasureAPlausibleRateOnOneCpuCore() {
         OnDevice.run(library -> {
             double rate = GemmRate.measure(library, TrainSpec.Precision.FP32, System::nanoTime);
 

@@ -27,7 +27,7 @@ class KernelLibraryTest {
     }
 
     @Test
-    void aFailingKernelSaysWhichAndWithWhatShapes() {
+    void shouldReportTheNameAndShapesOfAFailingKernel() {
         OnDevice.run(library -> {
             try (DeviceTensor three = library.memory().floats(1, 2, 3);
                     DeviceTensor two = library.memory().floats(1, 2)) {
@@ -50,17 +50,17 @@ class KernelLibraryTest {
         OnDevice.run(library -> {
             Kernel kernel = library.kernel("leaf");
             DeviceTensor tensor = library.memory().floats(1);
-            Throwable[] seen = new Throwable[1];
+            Throwable[] thrown = new Throwable[1];
             Thread other = new Thread(() -> {
                 try {
                     kernel.run(tensor);
                 } catch (IllegalStateException e) {
-                    seen[0] = e;
+                    thrown[0] = e;
                 }
             });
             other.start();
             other.join();
-            assertThat(seen[0]).hasMessageContaining("only steel-device may call libtorch");
+            assertThat(thrown[0]).hasMessageContaining("only steel-device may call libtorch");
         });
     }
 
@@ -77,7 +77,7 @@ class KernelLibraryTest {
     }
 
     @Test
-    void deviceFactsNameTheBuildAndTheProcessor() {
+    void shouldIncludeTheBuildAndCpuInDeviceFacts() {
         OnDevice.run(library -> {
             Map<String, String> items = DeviceFacts.items(library);
             assertThat(items.get("libtorch")).startsWith("2.7.1");

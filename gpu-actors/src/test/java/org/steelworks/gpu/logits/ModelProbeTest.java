@@ -49,7 +49,7 @@ class ModelProbeTest {
     }
 
     @Test
-    void aMissingOrMisshapenTensorIsNamed() {
+    void shouldReportAMissingOrMisshapenTensor() {
         Map<String, HostTensor> broken = new HashMap<>(model);
         broken.remove("model.layers.2.mlp.up_proj.weight");
         OnDevice.run(library -> {

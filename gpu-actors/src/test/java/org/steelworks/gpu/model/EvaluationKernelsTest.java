@@ -76,7 +76,7 @@ class EvaluationKernelsTest {
                     decoder.loss(
                                     MicroBatch.ofBlocks(ids, 1, 3),
                                     weights,
-                                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                                    CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                                     () -> false)
                             .sum());
         }

@@ -67,11 +67,11 @@ class LossOptionsTest {
         }
     }
 
-    private double shifted(SteelDecoder decoder, CausalLmLoss loss, FloatBuffer w, FloatBuffer g, double by) {
+    private double shifted(SteelDecoder decoder, CausalLmLoss loss, FloatBuffer w, FloatBuffer g, double stepSize) {
         float[] before = new float[w.limit()];
         w.get(0, before);
         for (int i = 0; i < before.length; i++) {
-            w.put(i, (float) (before[i] + by * g.get(i)));
+            w.put(i, (float) (before[i] + stepSize * g.get(i)));
         }
         double value = value(decoder, loss, FlatVectors.zeros(table));
         w.put(0, before);
@@ -111,8 +111,8 @@ class LossOptionsTest {
         }
         double lse = Math.log(exponentials);
         double nll = lse - logits.get(target) * loss.logitScale();
-        double even = lse - total / logits.limit();
-        return (1 - loss.labelSmoothing()) * nll + loss.labelSmoothing() * even + loss.zLoss() * lse * lse;
+        double uniformLoss = lse - total / logits.limit();
+        return (1 - loss.labelSmoothing()) * nll + loss.labelSmoothing() * uniformLoss + loss.zLoss() * lse * lse;
     }
 
     @Test

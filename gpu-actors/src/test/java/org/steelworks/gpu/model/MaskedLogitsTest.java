@@ -26,7 +26,7 @@ class MaskedLogitsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "softmoe_v3_senet"})
-    void shouldGatherTheLearntRowsOnlyInNewRunsAndGiveTheSameGradient(String variant) {
+    void shouldGatherTargetRowsOnlyInNewRunsAndGiveTheSameGradient(String variant) {
         OnDevice.run(library -> {
             Map<String, String> kernels = library.source().kernels();
             kernels.remove("take_rows");
@@ -41,7 +41,7 @@ class MaskedLogitsTest {
 
     private static float[] gradient(KernelLibrary library, String variant, Arithmetic arithmetic) {
         int[] tokens = IntStream.range(0, 32)
-                .map(i -> i % 16 < 6 ? MarkedToken.read(i) : MarkedToken.learnt(i))
+                .map(i -> i % 16 < 6 ? MarkedToken.read(i) : MarkedToken.target(i))
                 .toArray();
         FlatVectors weights = TinyModels.weights(variant);
         FlatVectors gradient = FlatVectors.zeros(weights.table());
@@ -49,7 +49,7 @@ class MaskedLogitsTest {
             decoder.forwardBackward(
                     MicroBatch.ofRows(tokens, 2),
                     weights,
-                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                    CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                     gradient,
                     0,
                     SectionListener.NONE,

@@ -48,20 +48,20 @@ class ModelFamiliesGoldenTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldComputeWhatTransformersComputes(TrainSpec.Precision precision) {
+    void shouldMatchTransformers(TrainSpec.Precision precision) {
         Map<String, HostTensor> expected = GoldenFiles.tensors(FOLDER + "/expected.safetensors");
         JsonNode cases = GoldenFiles.json(FOLDER + "/cases.json");
         assertThat(cases).isNotEmpty();
         OnDevice.run(library -> {
-            for (Map.Entry<String, JsonNode> one : cases.properties()) {
+            for (Map.Entry<String, JsonNode> testCase : cases.properties()) {
                 ModelSpec spec =
-                        ModelConfigReader.read(one.getValue().get("config").toString(), one.getKey());
-                float[] numbers = GoldenFiles.floats(expected.get(one.getKey()));
-                new Case(one.getKey(), ParameterTable.of(spec), one.getValue(), numbers, precision).check(library);
+                        ModelConfigReader.read(testCase.getValue().get("config").toString(), testCase.getKey());
+                float[] numbers = GoldenFiles.floats(expected.get(testCase.getKey()));
+                new Case(testCase.getKey(), ParameterTable.of(spec), testCase.getValue(), numbers, precision).check(library);
                 // exercises the splitting of embeddings above 2 GiB, here with blocks of two rows
-                ParameterTable cut = ParameterTable.of(spec, 4L * spec.hiddenSize());
-                assertThat(cut.pieces()).hasSizeGreaterThan(cut.parameters().size());
-                new Case(one.getKey() + " in blocks", cut, one.getValue(), numbers, precision).check(library);
+                ParameterTable splitTable = ParameterTable.of(spec, 4L * spec.hiddenSize());
+                assertThat(splitTable.pieces()).hasSizeGreaterThan(splitTable.parameters().size());
+                new Case(testCase.getKey() + " in blocks", splitTable, testCase.getValue(), numbers, precision).check(library);
             }
         });
     }
@@ -123,14 +123,14 @@ class ModelFamiliesGoldenTest {
         private FlatVectors gradient(SteelDecoder decoder, FlatVectors weights, int rows, int recompute) {
             int[] tokens = IntStream.range(0, ids.length)
                     .map(i -> i % LENGTH == 0
-                            ? MarkedToken.beginning(MarkedToken.read(ids[i]))
-                            : MarkedToken.learnt(ids[i]))
+                            ? MarkedToken.withExampleStart(MarkedToken.read(ids[i]))
+                            : MarkedToken.target(ids[i]))
                     .toArray();
             FlatVectors gradient = FlatVectors.zeros(table);
             decoder.forwardBackward(
                     MicroBatch.ofRows(tokens, rows),
                     weights,
-                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                    CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                     gradient,
                     recompute,
                     SectionListener.NONE,
@@ -140,25 +140,25 @@ class ModelFamiliesGoldenTest {
 
         /** Prefills a prompt in two chunks, then decodes one token for two sequences of different lengths. */
         private void checkCached(SteelDecoder decoder, DeviceVectors weights) {
-            ByteBuffer one = AlignedBuffers.allocate(DType.F32, vocabulary);
-            ByteBuffer three = AlignedBuffers.allocate(DType.F32, 3L * vocabulary);
+            ByteBuffer prefillLogits = AlignedBuffers.allocate(DType.F32, vocabulary);
+            ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 3L * vocabulary);
             try (KvCache first = decoder.cache(LENGTH);
                     KvCache second = decoder.cache(LENGTH)) {
                 decoder.read(Arrays.copyOfRange(ids, 0, 5), weights, first, () -> false)
                         .close();
                 try (DeviceTensor h = decoder.read(Arrays.copyOfRange(ids, 5, 11), weights, first, () -> false)) {
-                    decoder.logitsBehind(h, weights, one, () -> false);
+                    decoder.nextTokenLogits(h, weights, prefillLogits, () -> false);
                 }
                 decoder.read(Arrays.copyOfRange(ids, LENGTH, LENGTH + 7), weights, second, () -> false)
                         .close();
                 decoder.step(
-                        new int[] {ids[11], ids[LENGTH + 7]}, weights, List.of(first, second), 3, three, () -> false);
+                        new int[] {ids[11], ids[LENGTH + 7]}, weights, List.of(first, second), 3, stepLogits, () -> false);
             }
-            checkLogits("logits after a prompt", floats(one), 10);
-            checkLogits("logits of a step", Arrays.copyOfRange(floats(three), 0, vocabulary), 11);
+            checkLogits("logits after a prompt", floats(prefillLogits), 10);
+            checkLogits("logits of a step", Arrays.copyOfRange(floats(stepLogits), 0, vocabulary), 11);
             checkLogits(
                     "logits of a step's second row",
-                    Arrays.copyOfRange(floats(three), vocabulary, 2 * vocabulary),
+                    Arrays.copyOfRange(floats(stepLogits), vocabulary, 2 * vocabulary),
                     LENGTH + 7);
         }
 
@@ -184,39 +184,39 @@ class ModelFamiliesGoldenTest {
             }
         }
 
-        private void checkLogits(String what, float[] found, int firstPosition) {
+        private void checkLogits(String label, float[] actual, int firstPosition) {
             double largest = IntStream.range(0, ids.length * vocabulary)
                     .mapToDouble(i -> Math.abs(expected[i]))
                     .max()
                     .orElseThrow();
-            double difference = IntStream.range(0, found.length)
-                    .mapToDouble(i -> Math.abs(found[i] - expected[firstPosition * vocabulary + i]))
+            double difference = IntStream.range(0, actual.length)
+                    .mapToDouble(i -> Math.abs(actual[i] - expected[firstPosition * vocabulary + i]))
                     .max()
                     .orElseThrow();
-            assertThat(difference / largest).as("%s: %s", name, what).isLessThanOrEqualTo(bound);
+            assertThat(difference / largest).as("%s: %s", name, label).isLessThanOrEqualTo(bound);
         }
 
         /** After the logits, each parameter has its gradient's norm, its largest magnitude, and its samples. */
-        private void checkGradient(String what, FlatVectors gradient) {
+        private void checkGradient(String label, FlatVectors gradient) {
             FloatBuffer golden = FloatBuffer.wrap(expected).position(ids.length * vocabulary);
             for (Parameter parameter : byName) {
-                float[] found = new float[(int) parameter.length()];
+                float[] actual = new float[(int) parameter.length()];
                 table.pieces().stream()
                         .filter(piece -> piece.parameter().equals(parameter))
-                        .forEach(piece -> gradient.bytes(piece).asFloatBuffer().get(found, (int) piece.first(), (int)
+                        .forEach(piece -> gradient.bytes(piece).asFloatBuffer().get(actual, (int) piece.first(), (int)
                                 piece.length()));
-                double norm = Math.sqrt(IntStream.range(0, found.length)
-                        .mapToDouble(i -> (double) found[i] * found[i])
+                double norm = Math.sqrt(IntStream.range(0, actual.length)
+                        .mapToDouble(i -> (double) actual[i] * actual[i])
                         .sum());
                 double difference = Math.abs(norm / golden.get() - 1);
                 float largest = golden.get();
-                int count = Math.min(SAMPLES, found.length);
+                int count = Math.min(SAMPLES, actual.length);
                 for (int i = 0; i < count; i++) {
-                    float sample = found[i * (found.length - 1) / Math.max(1, count - 1)];
+                    float sample = actual[i * (actual.length - 1) / Math.max(1, count - 1)];
                     difference = Math.max(difference, Math.abs(sample - golden.get()) / largest);
                 }
                 assertThat(difference)
-                        .as("%s: %s of %s", name, what, parameter.name())
+                        .as("%s: %s of %s", name, label, parameter.name())
                         .isLessThanOrEqualTo(bound);
             }
             assertThat(golden.remaining()).isZero();

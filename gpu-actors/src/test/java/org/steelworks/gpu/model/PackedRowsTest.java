@@ -25,23 +25,23 @@ import org.steelworks.gpu.tensor.TensorScope;
 class PackedRowsTest {
     private static final int WIDTH = 48;
     private static final CausalLmLoss SUM =
-            new CausalLmLoss(MicroBatch.NOT_LEARNT, TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1);
+            new CausalLmLoss(MicroBatch.IGNORE_INDEX, TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1);
 
     private static int[] example(int length, SplittableRandom random) {
         int[] tokens = IntStream.range(0, length)
-                .map(i -> i < 3 ? MarkedToken.read(random.nextInt(500)) : MarkedToken.learnt(random.nextInt(500)))
+                .map(i -> i < 3 ? MarkedToken.read(random.nextInt(500)) : MarkedToken.target(random.nextInt(500)))
                 .toArray();
-        tokens[0] = MarkedToken.beginning(tokens[0]);
+        tokens[0] = MarkedToken.withExampleStart(tokens[0]);
         return tokens;
     }
 
     private static int[] row(List<int[]> examples) {
         int[] row = new int[WIDTH];
         Arrays.fill(row, MarkedToken.padding(7));
-        int at = 0;
+        int offset = 0;
         for (int[] example : examples) {
-            System.arraycopy(example, 0, row, at, example.length);
-            at += example.length;
+            System.arraycopy(example, 0, row, offset, example.length);
+            offset += example.length;
         }
         return row;
     }
@@ -50,7 +50,7 @@ class PackedRowsTest {
         return Arrays.stream(rows).flatMapToInt(Arrays::stream).toArray();
     }
 
-    private static MicroBatchLoss learn(SteelDecoder decoder, String variant, MicroBatch batch, FlatVectors gradient) {
+    private static MicroBatchLoss forwardBackward(SteelDecoder decoder, String variant, MicroBatch batch, FlatVectors gradient) {
         return decoder.forwardBackward(
                 batch, TinyModels.weights(variant), SUM, gradient, 0, SectionListener.NONE, () -> false);
     }
@@ -69,31 +69,31 @@ class PackedRowsTest {
                 2);
 
         OnDevice.run(library -> {
-            FlatVectors together = FlatVectors.zeros(TinyModels.table(variant));
-            FlatVectors alone = FlatVectors.zeros(together.table());
-            float[][] sums = new float[alone.buffers().size()][];
-            try (SteelDecoder decoder = new SteelDecoder(library, together.table(), TrainSpec.Precision.FP32)) {
-                MicroBatchLoss found = learn(decoder, variant, packed, together);
+            FlatVectors packedGradient = FlatVectors.zeros(TinyModels.table(variant));
+            FlatVectors singleGradient = FlatVectors.zeros(packedGradient.table());
+            float[][] sums = new float[singleGradient.buffers().size()][];
+            try (SteelDecoder decoder = new SteelDecoder(library, packedGradient.table(), TrainSpec.Precision.FP32)) {
+                MicroBatchLoss actual = forwardBackward(decoder, variant, packed, packedGradient);
                 double loss = 0;
                 long targets = 0;
                 for (int[] example : examples) {
-                    MicroBatchLoss one = learn(decoder, variant, MicroBatch.ofRows(row(List.of(example)), 1), alone);
-                    loss += one.sum();
-                    targets += one.targets();
+                    MicroBatchLoss singleLoss = forwardBackward(decoder, variant, MicroBatch.ofRows(row(List.of(example)), 1), singleGradient);
+                    loss += singleLoss.sum();
+                    targets += singleLoss.targets();
                     for (int i = 0; i < sums.length; i++) {
-                        sums[i] = plus(sums[i], alone.buffers().get(i).asFloatBuffer());
+                        sums[i] = plus(sums[i], singleGradient.buffers().get(i).asFloatBuffer());
                     }
                 }
-                assertThat(found.targets()).isEqualTo(targets).isEqualTo(75 - 5 * 3);
-                assertThat(found.sum()).isCloseTo(loss, within(1e-4 * loss));
+                assertThat(actual.targets()).isEqualTo(targets).isEqualTo(75 - 5 * 3);
+                assertThat(actual.sum()).isCloseTo(loss, within(1e-4 * loss));
                 for (int i = 0; i < sums.length; i++) {
-                    FloatBuffer values = together.buffers().get(i).asFloatBuffer();
-                    double most = IntStream.range(0, sums[i].length)
+                    FloatBuffer values = packedGradient.buffers().get(i).asFloatBuffer();
+                    double maxMagnitude = IntStream.range(0, sums[i].length)
                             .mapToDouble(k -> Math.abs(values.get(k)))
                             .max()
                             .orElse(0);
                     for (int k = 0; k < sums[i].length; k++) {
-                        assertThat(values.get(k)).isCloseTo(sums[i][k], within((float) (1e-5 * most)));
+                        assertThat(values.get(k)).isCloseTo(sums[i][k], within((float) (1e-5 * maxMagnitude)));
                     }
                 }
             }
@@ -109,7 +109,7 @@ class PackedRowsTest {
     }
 
     @Test
-    void shouldSayWhatAttendsToWhat() {
+    void shouldComputeAttentionSegmentsAndPositions() {
         SplittableRandom random = new SplittableRandom(1);
         int[] packed = row(List.of(example(11, random), example(20, random)));
         int[] single = row(List.of(example(6, random)));
@@ -117,33 +117,33 @@ class PackedRowsTest {
 
         assertThat(layout.length()).isEqualTo(32);
         assertThat(layout.packed()).isTrue();
-        assertThat(layout.parts(false)).containsExactly(0, 0, 11, 0, 11, 0, 11, 31, 11, 31, 1, 0, 6, 0, 6);
-        assertThat(layout.parts(true)).endsWith(1, 0, 6, 0, 6, 1, 6, 32, 0, 6);
+        assertThat(layout.segments(false)).containsExactly(0, 0, 11, 0, 11, 0, 11, 31, 11, 31, 1, 0, 6, 0, 6);
+        assertThat(layout.segments(true)).endsWith(1, 0, 6, 0, 6, 1, 6, 32, 0, 6);
         assertThat(Arrays.copyOfRange(layout.positions(), 9, 13)).containsExactly(9, 10, 0, 1);
         assertThat(Arrays.copyOfRange(layout.positions(), 30, 40)).containsExactly(19, 20, 0, 1, 2, 3, 4, 5, 6, 7);
     }
 
     /** Unsegmented attention keeps the exact results and the speed of pretraining batches. */
     @Test
-    void shouldAttendInPartsOnlyWhereItMakesADifference() {
+    void shouldSegmentAttentionOnlyIfNeeded() {
         SplittableRandom random = new SplittableRandom(2);
         MicroBatch padded = MicroBatch.ofRows(row(List.of(example(13, random))), 1);
         MicroBatch packed = MicroBatch.ofRows(row(List.of(example(13, random), example(9, random))), 1);
         MicroBatch full = MicroBatch.ofRows(example(16, random), 1);
 
         OnDevice.run(library -> {
-            assertThat(inParts(library, "raw_raw", padded)).isFalse();
-            assertThat(inParts(library, "raw_raw", packed)).isTrue();
-            assertThat(inParts(library, "softmoe_v3_senet", padded)).isTrue();
-            assertThat(inParts(library, "softmoe_v3_senet", full)).isFalse();
+            assertThat(isSegmented(library, "raw_raw", padded)).isFalse();
+            assertThat(isSegmented(library, "raw_raw", packed)).isTrue();
+            assertThat(isSegmented(library, "softmoe_v3_senet", padded)).isTrue();
+            assertThat(isSegmented(library, "softmoe_v3_senet", full)).isFalse();
         });
     }
 
-    private static boolean inParts(KernelLibrary library, String variant, MicroBatch batch) {
+    private static boolean isSegmented(KernelLibrary library, String variant, MicroBatch batch) {
         try (Network network =
                         new Network(library, TinyModels.table(variant), TrainSpec.Precision.FP32, Arithmetic.NEWEST);
                 TensorScope scope = new TensorScope()) {
-            return network.places(batch, scope).parts() != null;
+            return network.positionInfo(batch, scope).segments() != null;
         }
     }
 }

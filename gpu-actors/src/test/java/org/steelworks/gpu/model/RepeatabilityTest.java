@@ -56,7 +56,7 @@ class RepeatabilityTest {
                 for (Bucket bucket : buckets.buckets()) {
                     sha.update(gradient.bytes(bucket));
                     sha.update(Double.toHexString(
-                                    mean.into(gradient.bytes(bucket), gradient.bytes(bucket), GradientMean.NOTHING, 0))
+                                    mean.meanInto(gradient.bytes(bucket), gradient.bytes(bucket), GradientMean.NO_ADDEND, 0))
                             .getBytes(StandardCharsets.UTF_8));
                     adamW.apply(
                             new AdamW.BucketState(
@@ -78,12 +78,12 @@ class RepeatabilityTest {
 
     @Test
     void anotherProcessComputesTheSameBits() throws IOException, InterruptedException {
-        String here = OnDevice.compute(RepeatabilityTest::digest);
-        assertThat(elsewhere("-Xmx300m")).isEqualTo("digest " + here);
-        assertThat(elsewhere("-XX:+UseSerialGC")).isEqualTo("digest " + here);
+        String expected = OnDevice.compute(RepeatabilityTest::digest);
+        assertThat(runInChildProcess("-Xmx300m")).isEqualTo("digest " + expected);
+        assertThat(runInChildProcess("-XX:+UseSerialGC")).isEqualTo("digest " + expected);
     }
 
-    private static String elsewhere(String option) throws IOException, InterruptedException {
+    private static String runInChildProcess(String option) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         option,

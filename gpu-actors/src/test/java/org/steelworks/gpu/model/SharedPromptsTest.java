@@ -20,19 +20,19 @@ import org.steelworks.gpu.tensor.FlatVectors;
 class SharedPromptsTest {
     private static final int PAD = MarkedToken.padding(0);
 
-    private static int said(int id) {
-        return MarkedToken.learnt(id);
+    private static int target(int id) {
+        return MarkedToken.target(id);
     }
 
     /** A pair with the prompt 1 2 3, a pair whose prompt is one token, and a pair whose prompts differ in their second token. */
     private static MicroBatch pairs() {
         int[][] rows = {
-            {1, 2, 3, said(4), said(5)},
-            {1, 2, 3, said(6), PAD},
-            {7, said(8), PAD, PAD, PAD},
-            {7, said(9), 10, said(11), PAD},
-            {1, 12, 3, said(13), PAD},
-            {1, 14, 3, said(15), PAD}
+            {1, 2, 3, target(4), target(5)},
+            {1, 2, 3, target(6), PAD},
+            {7, target(8), PAD, PAD, PAD},
+            {7, target(9), 10, target(11), PAD},
+            {1, 12, 3, target(13), PAD},
+            {1, 14, 3, target(15), PAD}
         };
         return MicroBatch.ofRows(
                 Arrays.stream(rows).flatMapToInt(Arrays::stream).toArray(), rows.length);
@@ -57,20 +57,20 @@ class SharedPromptsTest {
                     DeviceVectors weights = decoder.bind(FlatVectors.initial(decoder.table(), 5))) {
                 long open = library.memory().openTensors();
                 FlatVectors expected = gradient(decoder, weights, pairs());
-                FlatVectors found = gradient(decoder, weights, pairs().inGroups(2));
+                FlatVectors actual = gradient(decoder, weights, pairs().inGroups(2));
 
                 assertThat(library.memory().openTensors()).isEqualTo(open);
                 for (Parameter parameter : decoder.table().parameters()) {
-                    FloatBuffer wanted = expected.bytes(parameter).asFloatBuffer();
-                    FloatBuffer got = found.bytes(parameter).asFloatBuffer();
-                    double distance = 0;
-                    double length = 0;
-                    for (int i = 0; i < wanted.limit(); i++) {
-                        distance += Math.pow(got.get(i) - wanted.get(i), 2);
-                        length += Math.pow(wanted.get(i), 2);
+                    FloatBuffer expectedValues = expected.bytes(parameter).asFloatBuffer();
+                    FloatBuffer actualValues = actual.bytes(parameter).asFloatBuffer();
+                    double squaredError = 0;
+                    double squaredNorm = 0;
+                    for (int i = 0; i < expectedValues.limit(); i++) {
+                        squaredError += Math.pow(actualValues.get(i) - expectedValues.get(i), 2);
+                        squaredNorm += Math.pow(expectedValues.get(i), 2);
                     }
                     // fp32 sums in another order; a gradient may also cancel to almost nothing
-                    assertThat(Math.sqrt(distance)).as(parameter.name()).isLessThan(1e-4 * Math.sqrt(length) + 1e-7);
+                    assertThat(Math.sqrt(squaredError)).as(parameter.name()).isLessThan(1e-4 * Math.sqrt(squaredNorm) + 1e-7);
                 }
             }
         });

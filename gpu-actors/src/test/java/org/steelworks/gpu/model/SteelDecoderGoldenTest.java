@@ -38,7 +38,7 @@ class SteelDecoderGoldenTest {
                 "softmoe_v2_raw_slots2",
                 "softmoe_v3_senet"
             })
-    void logitsLossAndGradientsOfTheOriginal(String variant) {
+    void shouldMatchSteelLlmLogitsLossAndGradients(String variant) {
         OnDevice.run(library -> {
             JsonNode manifest = GoldenFiles.json(variant + "/manifest.json");
             JsonNode tolerances = manifest.get("tolerances");
@@ -72,7 +72,7 @@ class SteelDecoderGoldenTest {
     @ParameterizedTest
     @MethodSource("referenceVariants")
     void logitsLossAndGradientsOfEveryReferenceVariant(String folder) {
-        logitsLossAndGradientsOfTheOriginal(folder);
+        shouldMatchSteelLlmLogitsLossAndGradients(folder);
     }
 
     static Stream<String> referenceVariants() throws IOException {
@@ -94,9 +94,9 @@ class SteelDecoderGoldenTest {
             decoder.logits(batch, views, out, () -> false);
         }
         float[] golden = GoldenFiles.floats(expected);
-        float[] ours = new float[golden.length];
-        out.asFloatBuffer().get(ours);
-        assertThat(largestDifference(ours, golden))
+        float[] actual = new float[golden.length];
+        out.asFloatBuffer().get(actual);
+        assertThat(largestDifference(actual, golden))
                 .isLessThanOrEqualTo(tolerances.get("logits").get("atol").asDouble());
     }
 
@@ -105,15 +105,15 @@ class SteelDecoderGoldenTest {
                 .get("grads")
                 .get("per_tensor_max_abs_diff_over_max_abs")
                 .asDouble();
-        Map<String, HostTensor> ours = gradient.tensors();
-        assertThat(ours.keySet()).isEqualTo(golden.keySet());
+        Map<String, HostTensor> actual = gradient.tensors();
+        assertThat(actual.keySet()).isEqualTo(golden.keySet());
         for (String name : golden.keySet()) {
             float[] expected = GoldenFiles.floats(golden.get(name));
             double largest = 0;
             for (float value : expected) {
                 largest = Math.max(largest, Math.abs(value));
             }
-            assertThat(largestDifference(GoldenFiles.floats(ours.get(name)), expected) / largest)
+            assertThat(largestDifference(GoldenFiles.floats(actual.get(name)), expected) / largest)
                     .as(name)
                     .isLessThanOrEqualTo(bound);
         }

@@ -47,7 +47,7 @@ class TrainingPassTest {
     private FlatVectors sum(SteelDecoder decoder, double... factors) {
         FlatVectors gradient = FlatVectors.zeros(table);
         try (DeviceVectors bound = decoder.bind(weights);
-                DeviceVectors sums = placement().shared() ? decoder.mirror(gradient) : decoder.gradientAlone()) {
+                DeviceVectors sums = placement().shared() ? decoder.mirror(gradient) : decoder.deviceOnlyGradient()) {
             for (int i = 0; i < factors.length; i++) {
                 GradientTarget target = new GradientTarget(sums, i > 0, factors[i]);
                 decoder.forwardBackward(batch, bound, LOSS, target, 0, SectionListener.NONE, () -> false);
@@ -71,7 +71,7 @@ class TrainingPassTest {
     }
 
     @Test
-    void overwritingLeavesNothingOfWhatWasThere() {
+    void shouldOverwriteTheWholeGradient() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors clean = FlatVectors.zeros(table);
@@ -124,7 +124,7 @@ class TrainingPassTest {
     }
 
     @Test
-    void aSectionsWeightsAreNotReadBeforeTheyWereAskedFor() {
+    void shouldNotReadASectionBeforeItsForwardHook() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors expected = FlatVectors.zeros(table);
@@ -241,20 +241,20 @@ class TrainingPassTest {
                 long open = library.memory().openTensors();
                 // 3 layers, 1 chunk of the head, 3 layers back, the embedding.
                 for (int calls = 0; calls < 8; calls++) {
-                    int[] left = {calls};
+                    int[] remainingChecks = {calls};
                     assertThatThrownBy(() -> decoder.forwardBackward(
-                                    batch, weights, LOSS, target, 1, SectionListener.NONE, () -> left[0]-- == 0))
+                                    batch, weights, LOSS, target, 1, SectionListener.NONE, () -> remainingChecks[0]-- == 0))
                             .isInstanceOf(ComputeCancelled.class);
                     assertThat(library.memory().openTensors()).isEqualTo(open);
                 }
-                int[] left = {8};
-                decoder.forwardBackward(batch, weights, LOSS, target, 1, SectionListener.NONE, () -> left[0]-- == 0);
+                int[] remainingChecks = {8};
+                decoder.forwardBackward(batch, weights, LOSS, target, 1, SectionListener.NONE, () -> remainingChecks[0]-- == 0);
             }
         });
     }
 
     @Test
-    void idsOutsideTheVocabularyAreRefusedWithTheirPlace() {
+    void shouldRejectOutOfVocabularyIdsWithTheirPosition() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 long[] ids = new long[8];

@@ -10,7 +10,7 @@ class AdvantagesTest {
      * signal.
      */
     @Test
-    void equalRewardsSayNothing() {
+    void shouldGiveZeroAdvantagesForEqualRewards() {
         assertThat((0.1 + 0.1 + 0.1) / 3).isNotEqualTo(0.1);
         assertThat(Advantages.of(new double[] {0.1, 0.1, 0.1}, true)).containsOnly(0);
         assertThat(Advantages.of(new double[] {0.1, 0.1, 0.1}, false)).containsOnly(0);

@@ -29,7 +29,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 
 /** Compares losses, log-probabilities and gradients with PyTorch's, using tolerances measured in PyTorch. */
 class ObjectiveGoldenTest {
-    private static final SectionListener NOBODY = section -> {};
+    private static final SectionListener NO_LISTENER = section -> {};
 
     private static ObjectiveSpec.Dpo dpo(double beta, double smoothing) {
         return new ObjectiveSpec.Dpo(beta, smoothing, false, 0, "", true);
@@ -44,7 +44,7 @@ class ObjectiveGoldenTest {
         int length = labels.length / rows;
         long[] targets = new long[labels.length];
         for (int i = 0; i < labels.length; i++) {
-            targets[i] = i % length == length - 1 ? MicroBatch.NOT_LEARNT : labels[i + 1];
+            targets[i] = i % length == length - 1 ? MicroBatch.IGNORE_INDEX : labels[i + 1];
         }
         return targets;
     }
@@ -62,8 +62,8 @@ class ObjectiveGoldenTest {
         return MicroBatch.of(orderedIds, orderedTargets, order.length);
     }
 
-    private static void checkGradients(FlatVectors gradient, JsonNode expected, double share) {
-        double all = 0;
+    private static void checkGradients(FlatVectors gradient, JsonNode expected, double relativeTolerance) {
+        double totalSquares = 0;
         for (Parameter parameter : gradient.table().parameters()) {
             double squares = 0;
             var values = gradient.bytes(parameter).asFloatBuffer();
@@ -71,50 +71,50 @@ class ObjectiveGoldenTest {
                 double value = values.get();
                 squares += value * value;
             }
-            all += squares;
+            totalSquares += squares;
             JsonNode norm = expected.path("per_param_l2").path(parameter.name());
             assertThat(Math.sqrt(squares))
                     .as(parameter.name())
-                    .isCloseTo(norm.asDouble(), within(Math.max(1e-6, share * norm.asDouble())));
+                    .isCloseTo(norm.asDouble(), within(Math.max(1e-6, relativeTolerance * norm.asDouble())));
         }
-        assertThat(Math.sqrt(all))
-                .isCloseTo(expected.path("total_l2").asDouble(), Percentage.withPercentage(100 * share));
+        assertThat(Math.sqrt(totalSquares))
+                .isCloseTo(expected.path("total_l2").asDouble(), Percentage.withPercentage(100 * relativeTolerance));
     }
 
-    /** Computes the gradient of the summed loss divided by {@code by}. */
-    private static MicroBatchLoss learn(
-            SteelDecoder decoder, MicroBatch batch, TokenObjective objective, FlatVectors gradient, double by) {
+    /** Computes the gradient of the summed loss divided by {@code divisor}. */
+    private static MicroBatchLoss forwardBackward(
+            SteelDecoder decoder, MicroBatch batch, TokenObjective objective, FlatVectors gradient, double divisor) {
         try (DeviceVectors weights = decoder.bind(
                         FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
                 DeviceVectors sums = decoder.mirror(gradient)) {
-            GradientTarget target = new GradientTarget(sums, false, 1 / by);
-            return decoder.forwardBackward(batch, weights, objective, target, 0, NOBODY, () -> false);
+            GradientTarget target = new GradientTarget(sums, false, 1 / divisor);
+            return decoder.forwardBackward(batch, weights, objective, target, 0, NO_LISTENER, () -> false);
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldGiveLossAndGradientsOfPairs(boolean sharedPrompts) {
+    void shouldMatchDpoLossAndGradients(boolean sharedPrompts) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/dpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/dpo.json");
         float[] policy = GoldenFiles.floats(golden.get("policy_logps"));
         float[] reference = GoldenFiles.floats(golden.get("reference_logps"));
         // the golden file lists all chosen answers first
         int[] order = {0, 3, 1, 4, 2, 5};
-        double[] before =
+        double[] referenceSums =
                 Arrays.stream(order).mapToDouble(row -> reference[row]).toArray();
-        MicroBatch apart = rows(golden.get("input_ids"), golden.get("labels"), order);
-        MicroBatch batch = sharedPrompts ? apart.inGroups(2) : apart;
+        MicroBatch separateRows = rows(golden.get("input_ids"), golden.get("labels"), order);
+        MicroBatch batch = sharedPrompts ? separateRows.inGroups(2) : separateRows;
 
         OnDevice.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(TinyModels.weights("raw_raw"))) {
-                TokenObjective.Seen seen = decoder.seen(batch, weights, () -> false);
+                TokenObjective.Seen scores = decoder.tokenScores(batch, weights, () -> false);
                 for (int row = 0; row < order.length; row++) {
-                    assertThat(seen.sum(row)).isCloseTo(before[row], within(2e-4));
+                    assertThat(scores.sum(row)).isCloseTo(referenceSums[row], within(2e-4));
                 }
-                MicroBatchLoss loss = learn(decoder, batch, new DpoLoss(dpo(0.1, 0), before), gradient, 3);
+                MicroBatchLoss loss = forwardBackward(decoder, batch, new DpoLoss(dpo(0.1, 0), referenceSums), gradient, 3);
                 assertThat(loss.targets()).isEqualTo(3);
                 assertThat(loss.sum() / 3).isCloseTo(expected.path("loss").asDouble(), within(1e-5));
                 assertThat(loss.figures()[DpoLoss.Figure.ORDERED.ordinal()] / 3)
@@ -126,12 +126,12 @@ class ObjectiveGoldenTest {
         for (int row = 0; row < order.length; row++) {
             sums[row] = policy[order[row]];
         }
-        TokenObjective.Seen seen = new TokenObjective.Seen(
+        TokenObjective.Seen scores = new TokenObjective.Seen(
                 order.length, 1, new boolean[] {true, true, true, true, true, true}, sums, sums);
         expected.path("loss_for_other_settings").fields().forEachRemaining(setting -> {
             String[] words = setting.getKey().split("_");
-            ObjectiveSpec.Dpo asked = dpo(Double.parseDouble(words[1]), words.length > 2 ? 0.1 : 0);
-            assertThat(new DpoLoss(asked, before).weigh(seen).loss() / 3)
+            ObjectiveSpec.Dpo settings = dpo(Double.parseDouble(words[1]), words.length > 2 ? 0.1 : 0);
+            assertThat(new DpoLoss(settings, referenceSums).evaluate(scores).loss() / 3)
                     .as(setting.getKey())
                     .isCloseTo(setting.getValue().asDouble(), within(1e-5));
         });
@@ -143,46 +143,46 @@ class ObjectiveGoldenTest {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/grpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/grpo.json").path(setting);
         float[] mask = GoldenFiles.floats(golden.get("obj.mask"));
-        float[] each = GoldenFiles.floats(golden.get("obj.advantages"));
-        boolean[] learnt = new boolean[mask.length];
+        float[] tokenAdvantages = GoldenFiles.floats(golden.get("obj.advantages"));
+        boolean[] lossMask = new boolean[mask.length];
         double[] advantages = new double[8];
         for (int i = 0; i < mask.length; i++) {
-            learnt[i] = mask[i] != 0;
-            advantages[i / 11] = learnt[i] ? each[i] : advantages[i / 11];
+            lossMask[i] = mask[i] != 0;
+            advantages[i / 11] = lossMask[i] ? tokenAdvantages[i] : advantages[i / 11];
         }
         ObjectiveSpec.Grpo settings = grpo(
                 expected.path("cliprange").asDouble(),
                 expected.path("kl_coef").asDouble(),
                 0,
                 ObjectiveSpec.Mean.TOKEN);
-        float[] now = GoldenFiles.floats(golden.get("obj.new_logp"));
-        float[] before = GoldenFiles.floats(golden.get("obj.old_logp"));
+        float[] logProbs = GoldenFiles.floats(golden.get("obj.new_logp"));
+        float[] oldLogProbs = GoldenFiles.floats(golden.get("obj.old_logp"));
         float[] reference = GoldenFiles.floats(golden.get("obj.ref_logp"));
 
-        TokenObjective.Weighed found = new GrpoLoss(settings, advantages, before, reference)
-                .weigh(new TokenObjective.Seen(8, 11, learnt, now, new float[now.length]));
+        TokenObjective.Weighed actual = new GrpoLoss(settings, advantages, oldLogProbs, reference)
+                .evaluate(new TokenObjective.Seen(8, 11, lossMask, logProbs, new float[logProbs.length]));
 
-        assertThat(found.loss() / found.counted())
+        assertThat(actual.loss() / actual.count())
                 .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
         TokenObjective.Weighed byAnswer = new GrpoLoss(
                         grpo(settings.clip(), settings.kl(), 0, ObjectiveSpec.Mean.SEQUENCE),
                         advantages,
-                        before,
+                        oldLogProbs,
                         reference)
-                .weigh(new TokenObjective.Seen(8, 11, learnt, now, new float[now.length]));
-        assertThat(byAnswer.loss() / byAnswer.counted())
+                .evaluate(new TokenObjective.Seen(8, 11, lossMask, logProbs, new float[logProbs.length]));
+        assertThat(byAnswer.loss() / byAnswer.count())
                 .isCloseTo(expected.path("loss_seq_mean_of_token_means").asDouble(), within(1e-5));
-        assertThat(found.figures()[GrpoLoss.Figure.CLIPPED.ordinal()] / found.counted())
+        assertThat(actual.metrics()[GrpoLoss.Figure.CLIPPED.ordinal()] / actual.count())
                 .isCloseTo(expected.path("pg_clipfrac").asDouble(), within(1e-6));
         float[] slopes = GoldenFiles.floats(golden.get("obj." + setting + ".dloss_dlogp"));
         for (int i = 0; i < slopes.length; i++) {
-            assertThat(found.tokens()[i] / found.counted()).as("token " + i).isCloseTo(slopes[i], within(1e-7f));
+            assertThat(actual.logProbGradients()[i] / actual.count()).as("token " + i).isCloseTo(slopes[i], within(1e-7f));
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldGiveLossAndGradientsOfAnswersWithTheirEntropy(boolean sharedPrompt) {
+    void shouldMatchGrpoLossAndGradientsWithEntropy(boolean sharedPrompt) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/grpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/grpo.json").path("model");
         int prompt = expected.path("prompt_len").asInt();
@@ -191,19 +191,19 @@ class ObjectiveGoldenTest {
         int length = ids.length / 4;
         int answer = mask.length / 4;
         long[] targets = new long[ids.length];
-        Arrays.fill(targets, MicroBatch.NOT_LEARNT);
-        float[] before = new float[ids.length];
+        Arrays.fill(targets, MicroBatch.IGNORE_INDEX);
+        float[] oldLogProbs = new float[ids.length];
         float[] reference = new float[ids.length];
         float[] old = GoldenFiles.floats(golden.get("model.old_logp"));
-        float[] other = GoldenFiles.floats(golden.get("model.ref_logp"));
+        float[] goldenReference = GoldenFiles.floats(golden.get("model.ref_logp"));
         for (int row = 0; row < 4; row++) {
             for (int i = 0; i < answer; i++) {
-                int at = row * length + prompt - 1 + i;
+                int index = row * length + prompt - 1 + i;
                 if (mask[row * answer + i] != 0) {
-                    targets[at] = ids[at + 1];
+                    targets[index] = ids[index + 1];
                 }
-                before[at] = old[row * answer + i];
-                reference[at] = other[row * answer + i];
+                oldLogProbs[index] = old[row * answer + i];
+                reference[index] = goldenReference[row * answer + i];
             }
         }
         float[] rewards = GoldenFiles.floats(golden.get("model.rewards"));
@@ -218,10 +218,10 @@ class ObjectiveGoldenTest {
         OnDevice.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32)) {
-                MicroBatchLoss loss = learn(
+                MicroBatchLoss loss = forwardBackward(
                         decoder,
                         sharedPrompt ? MicroBatch.of(ids, targets, 4).inGroups(4) : MicroBatch.of(ids, targets, 4),
-                        new GrpoLoss(settings, advantages, before, reference),
+                        new GrpoLoss(settings, advantages, oldLogProbs, reference),
                         gradient,
                         tokens);
                 assertThat(loss.sum() / loss.targets())
@@ -251,19 +251,19 @@ class ObjectiveGoldenTest {
             int[] members = IntStream.range(0, groups.length)
                     .filter(i -> groups[i] == group)
                     .toArray();
-            double[] own = Arrays.stream(members).mapToDouble(i -> rewards[i]).toArray();
-            double[] found = Advantages.of(own, true);
+            double[] groupRewards = Arrays.stream(members).mapToDouble(i -> rewards[i]).toArray();
+            double[] actual = Advantages.of(groupRewards, true);
             // for equal rewards, the golden value may be a rounding error divided by 1e-6
-            double far = Advantages.allEqual(own) ? 0.1 : 1e-5;
+            double tolerance = Advantages.allEqual(groupRewards) ? 0.1 : 1e-5;
             for (int i = 0; i < members.length; i++) {
-                assertThat(found[i]).as("group " + group).isCloseTo(expected[members[i]], within(far));
+                assertThat(actual[i]).as("group " + group).isCloseTo(expected[members[i]], within(tolerance));
             }
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "softmoe_v1_raw", "softmoe_v3_senet"})
-    void shouldGiveLossAndGradientsOfExamples(String variant) {
+    void shouldMatchSftLossAndGradients(String variant) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/sft.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/sft.json").path(variant);
         long[] mask = GoldenFiles.longs(golden.get("attention_mask"));
@@ -281,10 +281,10 @@ class ObjectiveGoldenTest {
                 MicroBatchLoss loss = decoder.forwardBackward(
                         batch,
                         TinyModels.weights(variant),
-                        CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                        CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                         gradient,
                         0,
-                        NOBODY,
+                        NO_LISTENER,
                         () -> false);
                 assertThat(loss.targets())
                         .isEqualTo(expected.path("n_label_tokens").asLong());

@@ -36,7 +36,7 @@ class AdamWTest {
     }
 
     @Test
-    void oneUpdateIsTheFormula() {
+    void shouldMatchTheFormulaForOneUpdate() {
         ByteBuffer weight = random(-1, 1);
         ByteBuffer gradient = random(-1, 1);
         ByteBuffer moment = random(-0.1, 0.1);

@@ -15,7 +15,7 @@ class LearningRateScheduleTest {
     }
 
     @Test
-    void everyMicroStepOfTheOriginalSchedule() {
+    void shouldMatchSteelLlmAtEveryMicroStep() {
         for (JsonNode setting : GoldenFiles.json("lr/lr.json").get("steel_get_lr")) {
             LearningRateSchedule schedule = new LearningRateSchedule(
                     new Schedule(

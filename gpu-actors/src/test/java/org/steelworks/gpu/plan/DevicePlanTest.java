@@ -29,7 +29,7 @@ class DevicePlanTest {
         OnDevice.run(Placement.HOST_APART, library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
                     DeviceVectors weights = decoder.bind(new RunMemory(table, precision).computeWeights());
-                    DeviceVectors gradient = decoder.gradientAlone()) {
+                    DeviceVectors gradient = decoder.deviceOnlyGradient()) {
                 assertThat(plan.weights()).isEqualTo(weights.bytes());
                 // this worker has 4 leaves: the current one and the partial sums of two levels
                 assertThat(plan.gradients()).isEqualTo(3 * gradient.bytes());
@@ -40,7 +40,7 @@ class DevicePlanTest {
 
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
-    void shouldLeaveTheHostTheStateAndTheRoots(TrainSpec.Precision precision) {
+    void shouldKeepOptimizerStateAndRootsOnTheHost(TrainSpec.Precision precision) {
         MemoryPlan cpu = MemoryPlan.of(table, train(precision, TrainSpec.Device.CPU), 2, 1, 48, null, 256, false);
         MemoryPlan cuda = MemoryPlan.of(table, train(precision, TrainSpec.Device.CUDA), 2, 1, 48, null, 256, false);
 

@@ -36,29 +36,29 @@ class GpuBudgetTest {
     }
 
     @Test
-    void cachesGetWhatTheWeightsLeave() {
+    void shouldGiveTheRemainingMemoryToCaches() {
         InferenceFit fit = new InferenceFit(MODEL, BF16_MIXED, 8);
-        long caches = fit.cacheRoom(CARD.usableBytes());
+        long caches = fit.cacheBudget(CARD.usableBytes());
 
         // the published number of parameters, and the biases
         assertThat(InferenceFit.weightBytes(MODEL, FP32)).isEqualTo(4 * (8_030_261_248L + 32 * 6144));
         assertThat(caches).isBetween(5 * GIB, 7 * GIB);
         assertThat(fit.bytes(caches)).isLessThanOrEqualTo(23 * GIB);
-        assertThat(fit.cacheRoom(8 * GIB)).isZero();
+        assertThat(fit.cacheBudget(8 * GIB)).isZero();
     }
 
     @Test
-    void inferenceIsOnlyAdvisedWhatHelps() {
-        InferenceFit wide = new InferenceFit(MODEL, FP32, 1);
-        InferenceFit narrow = new InferenceFit(MODEL, BF16_MIXED, 1);
+    void shouldSuggestOnlyRemediesThatHelp() {
+        InferenceFit fp32 = new InferenceFit(MODEL, FP32, 1);
+        InferenceFit bf16 = new InferenceFit(MODEL, BF16_MIXED, 1);
 
-        assertThat(narrow.refusal(CARD, 64)).isEmpty();
-        assertThat(wide.refusal(CARD, 64).orElseThrow()).endsWith("has 24.00 GiB: use --precision bf16-mixed");
-        assertThat(wide.refusal(new GpuBudget(75, 24 * GIB, 24 * GIB), 64).orElseThrow())
+        assertThat(bf16.refusal(CARD, 64)).isEmpty();
+        assertThat(fp32.refusal(CARD, 64).orElseThrow()).endsWith("has 24.00 GiB: use --precision bf16-mixed");
+        assertThat(fp32.refusal(new GpuBudget(75, 24 * GIB, 24 * GIB), 64).orElseThrow())
                 .endsWith("(this one has no bf16)");
-        assertThat(narrow.refusal(new GpuBudget(89, 24 * GIB, 12 * GIB), 64).orElseThrow())
+        assertThat(bf16.refusal(new GpuBudget(89, 24 * GIB, 12 * GIB), 64).orElseThrow())
                 .contains("has 12.00 GiB free of 24.00 GiB: stop the other programs");
-        assertThat(narrow.refusal(new GpuBudget(89, 12 * GIB, 6 * GIB), 64).orElseThrow())
+        assertThat(bf16.refusal(new GpuBudget(89, 12 * GIB, 6 * GIB), 64).orElseThrow())
                 .doesNotContain("stop");
     }
 
@@ -82,7 +82,7 @@ class GpuBudgetTest {
     }
 
     @Test
-    void fineTuningIsRefusedOnlyForRowsThatItHas() {
+    void shouldRejectFineTuningOnlyForActualRowLengths() {
         GpuBudget card = GpuBudget.ofSize(80 * GIB);
 
         assertThat(training(8192, SFT).refusal(card, 0)).isEmpty();

@@ -84,7 +84,7 @@ class MemoryPlanTest {
     }
 
     @Test
-    void mixedPrecisionAddsABf16CopyOfTheProducts() {
+    void shouldAddABf16CopyOfMatmulWeights() {
         MemoryPlan plan = MemoryPlan.of(table, train(TrainSpec.Precision.BF16_MIXED, 0), 1, 1, 48, null, 256, true);
         long fp32 = 512 * 64 + 3 * 2 * 64 + 64;
         assertThat(plan.computeWeights()).isEqualTo(2 * (ELEMENTS - fp32) + 4 * fp32);
@@ -107,19 +107,19 @@ class MemoryPlanTest {
 
     @ParameterizedTest
     @CsvSource({"8, 1, 1", "5, 1, 1", "8, 2, 1", "8, 3, 2", "3, 4, 1"})
-    void aDeviceLeavesTheHostTheRootsAlone(int leaves, int workers, int roots) {
-        assertThat(MemoryPlan.mostRoots(leaves, workers)).isEqualTo(roots);
+    void shouldCountTheMaximumRootsPerWorker(int leaves, int workers, int roots) {
+        assertThat(MemoryPlan.maxRoots(leaves, workers)).isEqualTo(roots);
     }
 
     private MemoryPlan tuned(ObjectiveSpec objective) {
         return MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 1, 1, 48, objective, 256, true);
     }
 
-    private static ObjectiveSpec pairs(boolean kept) {
-        return new ObjectiveSpec(100, new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", kept));
+    private static ObjectiveSpec dpo(boolean storedReference) {
+        return new ObjectiveSpec(100, new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", storedReference));
     }
 
-    private static ObjectiveSpec answers(int completions, int newTokens) {
+    private static ObjectiveSpec grpo(int completions, int newTokens) {
         return new ObjectiveSpec(
                 100,
                 new ObjectiveSpec.Grpo(
@@ -140,25 +140,25 @@ class MemoryPlanTest {
     }
 
     @Test
-    void aPairIsTwoRowsAndMayNeedTheStart() {
+    void shouldCountTwoRowsPerPairAndAnOptionalReference() {
         MemoryPlan plain = tuned(null);
-        assertThat(tuned(pairs(true)).reference()).isZero();
-        assertThat(tuned(pairs(false)).reference()).isEqualTo(4 * ELEMENTS);
+        assertThat(tuned(dpo(true)).reference()).isZero();
+        assertThat(tuned(dpo(false)).reference()).isEqualTo(4 * ELEMENTS);
         // micro-batches of 2 rows, and with stored reference values passes of one pair
-        assertThat(tuned(pairs(true)).activations()).isEqualTo(plain.activations());
-        assertThat(tuned(pairs(false)).activations()).isEqualTo(2 * plain.activations());
+        assertThat(tuned(dpo(true)).activations()).isEqualTo(plain.activations());
+        assertThat(tuned(dpo(false)).activations()).isEqualTo(2 * plain.activations());
     }
 
     @Test
     void aGroupHasItsPromptOnce() {
-        PassShape shape = PassShape.of(table.spec(), train(TrainSpec.Precision.FP32, 0), answers(4, 16), 48);
+        PassShape shape = PassShape.of(table.spec(), train(TrainSpec.Precision.FP32, 0), grpo(4, 16), 48);
 
         assertThat(shape.tokens()).isEqualTo(32 + 4 * 16);
         assertThat(shape.logits()).isEqualTo(4 * 16);
         assertThat(PassShape.of(
                                 GoldenFiles.spec("softmoe_v3_senet"),
                                 train(TrainSpec.Precision.FP32, 0),
-                                answers(4, 16),
+                                grpo(4, 16),
                                 48)
                         .tokens())
                 .isEqualTo(4 * 48);
@@ -167,34 +167,34 @@ class MemoryPlanTest {
     /** An answer takes 75,776 bytes, so 1 GiB has room for 14,169. */
     @ParameterizedTest
     @CsvSource({"8, 4, 4", "4000, 4, 3", "20000, 4, 1"})
-    void groupsAreGeneratedTogetherWithinABound(int completions, int prompts, int together) {
+    void groupsAreGeneratedTogetherWithinABound(int completions, int prompts, int expectedGroups) {
         assertThat(RolloutRule.groups(
                         table.spec(),
                         train(TrainSpec.Precision.FP32, 0),
-                        answers(completions, 16).grpo(),
+                        grpo(completions, 16).grpo(),
                         prompts))
-                .isEqualTo(together);
+                .isEqualTo(expectedGroups);
     }
 
     /** The logits of an answer take 2 KiB of the host, so 1 GiB has room for 524,288. */
     @ParameterizedTest
     @CsvSource({"20000, 4, 4", "200000, 4, 2"})
-    void aGpuGeneratesAWholeMicroBatchIfItsLogitsFit(int completions, int prompts, int together) {
+    void aGpuGeneratesAWholeMicroBatchIfItsLogitsFit(int completions, int prompts, int expectedGroups) {
         TrainSpec onGpu = train(TrainSpec.Precision.BF16_MIXED, 0, TrainSpec.Device.CUDA);
 
         assertThat(RolloutRule.groups(
-                        table.spec(), onGpu, answers(completions, 16).grpo(), prompts))
-                .isEqualTo(together);
+                        table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
+                .isEqualTo(expectedGroups);
     }
 
     /** Keys and values of 3 layers of 64 numbers each, and 512 logits, for each of many answers. */
     @Test
-    void answersThatAreWrittenMayTakeMoreThanLearningFromThem() {
-        TrainSpec frugal = train(TrainSpec.Precision.FP32, 3);
-        PassShape shape = PassShape.of(table.spec(), frugal, answers(1000, 16), 48);
+    void shouldCountRolloutMemory() {
+        TrainSpec recomputing = train(TrainSpec.Precision.FP32, 3);
+        PassShape shape = PassShape.of(table.spec(), recomputing, grpo(1000, 16), 48);
 
-        assertThat(shape.answers(table.spec(), frugal)).isEqualTo(2 * 1000L * (48 * 2 * 3 * 64 + 512) * 4);
-        assertThat(PassShape.of(table.spec(), frugal, pairs(true), 48).answers(table.spec(), frugal))
+        assertThat(shape.rolloutBytes(table.spec(), recomputing)).isEqualTo(2 * 1000L * (48 * 2 * 3 * 64 + 512) * 4);
+        assertThat(PassShape.of(table.spec(), recomputing, dpo(true), 48).rolloutBytes(table.spec(), recomputing))
                 .isZero();
     }
 

@@ -14,7 +14,7 @@ class MemoryRuleTest {
     private final TrainSpec train = MemoryPlanTest.train(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CPU);
 
     @Test
-    void shouldRefuseAMachineThatHasLessThanAnyShareOfTheRunNeeds() {
+    void shouldRejectAMachineBelowTheMinimumMemory() {
         // a process alone has 270 MiB; weights, a gradient and a share of the moments are another 2 MiB at most
         assertThat(MemoryRule.refusal(table, train, 48, null, 256, 1L << 30).english())
                 .isEmpty();

@@ -36,7 +36,7 @@ class TrafficPlanTest {
         "12, 3, 3, 2, 2",
         "12, 3, 12, 1, 2"
     })
-    void whatCrossesGrowsWithMachinesNotWithWorkers(int leaves, int machines, int workers, int replicas, int times) {
+    void shouldScaleTrafficWithMachinesAndNotWorkers(int leaves, int machines, int workers, int replicas, int times) {
         assertThat(plan(leaves, machines, workers, replicas).all()).isEqualTo(2L * times * table.elements() * 4);
     }
 
@@ -54,7 +54,7 @@ class TrafficPlanTest {
     }
 
     @Test
-    void aLinkCarriesOneKindAfterTheOther() {
+    void shouldAddTheDurationsOfBothPhases() {
         assertThat(new TrafficPlan(30, 20, 100).seconds(10)).isEqualTo(5);
     }
 }

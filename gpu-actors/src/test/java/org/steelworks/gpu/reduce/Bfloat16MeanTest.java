@@ -45,12 +45,12 @@ class Bfloat16MeanTest {
     void shouldRoundAsPyTorchWhereverTheSumIsMade(int leaves, long expected) {
         Bfloat16Mean mean = new Bfloat16Mean(leaves);
 
-        assertThat(mean.into(result, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0))
+        assertThat(mean.meanInto(result, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0))
                 .isNaN();
         assertThat(crc(result)).as("by the primary").isEqualTo(expected);
 
         mean.add(result, x, y);
-        mean.into(result, result, GradientMean.NOTHING, 0);
+        mean.meanInto(result, result, GradientMean.NO_ADDEND, 0);
         assertThat(crc(result)).as("by a relay").isEqualTo(expected);
 
         OnDevice.run(library -> {
@@ -59,7 +59,7 @@ class Bfloat16MeanTest {
                 library.kernel("add_into").run(sum, addend);
             }
         });
-        mean.into(result, x, GradientMean.NOTHING, 0);
+        mean.meanInto(result, x, GradientMean.NO_ADDEND, 0);
         assertThat(crc(result)).as("by the device").isEqualTo(expected);
     }
 
@@ -69,7 +69,7 @@ class Bfloat16MeanTest {
         ByteBuffer ones = words(count + 2, i -> Bfloat16.of(1));
         ByteBuffer range = ones.duplicate().order(ones.order()).position(2).limit(2 + 2 * count);
 
-        double squares = new Bfloat16Mean(3).into(range, range, GradientMean.NOTHING, 7);
+        double squares = new Bfloat16Mean(3).meanInto(range, range, GradientMean.NO_ADDEND, 7);
 
         double third = 171.0 / 512;
         assertThat(squares).isEqualTo(7 + count * third * third);

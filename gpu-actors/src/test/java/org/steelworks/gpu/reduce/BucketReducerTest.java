@@ -48,18 +48,18 @@ class BucketReducerTest {
             ranges.add(new LeafRange(member, member + 1));
             LeafTree.Node node = tree.roots(ranges.get(member)).get(0);
             if (member == 2) {
-                roots.keepOwn(node, roots.newGradient(table));
+                roots.putLocal(node, roots.newGradient(table));
             }
             for (int b = 0; b < buckets.size(); b++) {
                 int length = buckets.bucket(b).length();
                 ByteBuffer to = member == 2
-                        ? roots.own(b, node)
+                        ? roots.local(b, node)
                         : member == 3 ? roots.inbox(b, node) : others.allocate((long) length * Float.BYTES);
                 for (int i = 0; i < length; i++) {
                     to.putFloat(Float.BYTES * i, (float) random.nextDouble(-1, 1));
                 }
                 if (member < 2) {
-                    roots.keepRemote(b, node, others.send(to));
+                    roots.putRemote(b, node, others.send(to));
                 }
             }
         }
@@ -79,7 +79,7 @@ class BucketReducerTest {
     /** A step may be retried with the same roots, and other members' roots must never be modified. */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 5, 7, 8})
-    void rootsAreOnlyReadWhereTheResultLiesApart(int members) {
+    void shouldNotModifyRootsIfTheResultHasADedicatedBuffer(int members) {
         LeafTree tree = new LeafTree(members);
         List<LeafRange> ranges = new ArrayList<>();
         ReadableSource source = new ReadableSource();
@@ -89,9 +89,9 @@ class BucketReducerTest {
             ranges.add(new LeafRange(member, member + 1));
             LeafTree.Node node = tree.roots(ranges.get(member)).get(0);
             if (member == 0) {
-                roots.keepOwn(node, roots.newGradient(table));
+                roots.putLocal(node, roots.newGradient(table));
             }
-            ByteBuffer to = member == 0 ? roots.own(0, node) : roots.inbox(0, node);
+            ByteBuffer to = member == 0 ? roots.local(0, node) : roots.inbox(0, node);
             for (int i = 0; i < length; i++) {
                 to.putFloat(Float.BYTES * i, i + member);
             }
@@ -122,12 +122,12 @@ class BucketReducerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 5})
-    void everyPartIsDoneOnceAndFollowedInOrder(int threads) {
-        try (ReduceThreads crew = new ReduceThreads(threads)) {
+    void shouldProcessEachPartOnceAndCompleteThemInOrder(int threads) {
+        try (ReduceThreads pool = new ReduceThreads(threads)) {
             for (int parts : new int[] {0, 1, 2, 100}) {
                 AtomicIntegerArray done = new AtomicIntegerArray(parts);
                 List<Integer> order = new ArrayList<>();
-                crew.run(parts, done::incrementAndGet, part -> {
+                pool.run(parts, done::incrementAndGet, part -> {
                     assertThat(done.get(part)).isOne();
                     order.add(part);
                 });
@@ -137,27 +137,27 @@ class BucketReducerTest {
     }
 
     @Test
-    void whatAPartThrowsComesOutAfterTheOthersHaveEnded() {
-        try (ReduceThreads crew = new ReduceThreads(4)) {
+    void shouldRethrowOnlyAfterAllThreadsFinish() {
+        try (ReduceThreads pool = new ReduceThreads(4)) {
             for (int bad = 0; bad < 50; bad++) {
                 int part = bad;
-                AtomicIntegerArray at = new AtomicIntegerArray(1);
-                assertThatThrownBy(() -> crew.run(
+                AtomicIntegerArray running = new AtomicIntegerArray(1);
+                assertThatThrownBy(() -> pool.run(
                                 50,
                                 number -> {
-                                    at.incrementAndGet(0);
+                                    running.incrementAndGet(0);
                                     try {
                                         if (number == part) {
                                             throw new IllegalStateException("part " + number);
                                         }
                                         Thread.onSpinWait();
                                     } finally {
-                                        at.decrementAndGet(0);
+                                        running.decrementAndGet(0);
                                     }
                                 },
                                 number -> {}))
                         .hasStackTraceContaining("part " + part);
-                assertThat(at.get(0)).isZero();
+                assertThat(running.get(0)).isZero();
             }
         }
     }

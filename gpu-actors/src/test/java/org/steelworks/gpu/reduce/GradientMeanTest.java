@@ -52,14 +52,14 @@ class GradientMeanTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 7, 64, 1 << 20, 100_003})
-    void everyElementIsASumDividedAsTheStandardSays(int divisor) {
+    void shouldMatchIeeeAdditionAndDivision(int divisor) {
         ByteBuffer x = random(N);
         ByteBuffer y = random(N);
         ByteBuffer mean = AlignedBuffers.allocate(DType.F32, N);
         ByteBuffer alone = AlignedBuffers.allocate(DType.F32, N);
 
-        double squares = new GradientMean(divisor).into(mean, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0);
-        double squaresAlone = new GradientMean(divisor).into(alone, x, GradientMean.NOTHING, 0);
+        double squares = new GradientMean(divisor).meanInto(mean, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0);
+        double squaresAlone = new GradientMean(divisor).meanInto(alone, x, GradientMean.NO_ADDEND, 0);
 
         double expected = 0;
         double expectedAlone = 0;
@@ -76,46 +76,46 @@ class GradientMeanTest {
     }
 
     @Test
-    void theBitsDoNotDependOnHowABucketIsCutNorWhereTheMeanGoes() {
+    void shouldBeBitExactRegardlessOfSplittingAndAliasing() {
         ByteBuffer x = random(N);
         ByteBuffer y = random(N);
         GradientMean mean = new GradientMean(6);
         ByteBuffer whole = AlignedBuffers.allocate(DType.F32, N);
-        double squares = mean.into(whole, x, y, 0);
+        double squares = mean.meanInto(whole, x, y, 0);
 
         ByteBuffer added = copy(x);
         new GradientMean(1).add(added, added, y);
-        assertThat(mean.into(added, added, GradientMean.NOTHING, 0)).isEqualTo(squares);
+        assertThat(mean.meanInto(added, added, GradientMean.NO_ADDEND, 0)).isEqualTo(squares);
         assertThat(added).isEqualTo(whole);
 
         ByteBuffer right = copy(y);
         int cut = GradientMean.PART;
-        double first = mean.into(piece(right, 0, cut), piece(x, 0, cut), piece(right, 0, cut), 0);
-        assertThat(mean.into(piece(right, cut, N), piece(x, cut, N), piece(right, cut, N), first))
+        double first = mean.meanInto(piece(right, 0, cut), piece(x, 0, cut), piece(right, 0, cut), 0);
+        assertThat(mean.meanInto(piece(right, cut, N), piece(x, cut, N), piece(right, cut, N), first))
                 .isEqualTo(squares);
         assertThat(right).isEqualTo(whole);
     }
 
     @Test
-    void aSumOfSquaresShowsWhatIsNotFinite() {
+    void shouldPropagateNonFiniteValuesToTheSumOfSquares() {
         GradientMean mean = new GradientMean(1);
         for (int i : new int[] {0, 700, N - 1}) {
             ByteBuffer bad = random(N);
             bad.putFloat(Float.BYTES * i, Float.NaN);
-            assertThat(mean.into(bad, bad, GradientMean.NOTHING, 0)).isNaN();
+            assertThat(mean.meanInto(bad, bad, GradientMean.NO_ADDEND, 0)).isNaN();
             bad.putFloat(Float.BYTES * i, Float.MAX_VALUE);
-            assertThat(mean.into(bad, bad, GradientMean.NOTHING, 0)).isFinite();
+            assertThat(mean.meanInto(bad, bad, GradientMean.NO_ADDEND, 0)).isFinite();
             bad.putFloat(Float.BYTES * i, Float.NEGATIVE_INFINITY);
-            assertThat(mean.into(bad, bad, GradientMean.NOTHING, 0)).isInfinite();
+            assertThat(mean.meanInto(bad, bad, GradientMean.NO_ADDEND, 0)).isInfinite();
         }
     }
 
     @Test
     void rangesThatDoNotFitAreRefused() {
         ByteBuffer x = random(10);
-        assertThatThrownBy(() -> new GradientMean(2).into(x, piece(x, 0, 9), GradientMean.NOTHING, 0))
+        assertThatThrownBy(() -> new GradientMean(2).meanInto(x, piece(x, 0, 9), GradientMean.NO_ADDEND, 0))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> new GradientMean(2).into(x, x, piece(x, 0, 9), 0))
+        assertThatThrownBy(() -> new GradientMean(2).meanInto(x, x, piece(x, 0, 9), 0))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new GradientMean(1).add(x, x, ByteBuffer.allocate(40)))
                 .isInstanceOf(IllegalArgumentException.class);

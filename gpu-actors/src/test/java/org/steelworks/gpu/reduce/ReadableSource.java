@@ -13,11 +13,11 @@ final class ReadableSource implements BufferSource {
     private final List<Buffer> buffers = new ArrayList<>();
 
     /** The remaining capacity in bytes. */
-    long room = Long.MAX_VALUE;
+    long capacity = Long.MAX_VALUE;
 
     private static final class Buffer {
         private final ByteBuffer bytes;
-        private int edition;
+        private int version;
 
         Buffer(ByteBuffer bytes) {
             this.bytes = bytes;
@@ -33,13 +33,13 @@ final class ReadableSource implements BufferSource {
     final class Sent implements RemoteItem {
         private final ByteBuffer bytes;
         private final Buffer buffer;
-        private final int edition;
+        private final int version;
         int open;
 
         private Sent(ByteBuffer bytes) {
             this.bytes = bytes;
             this.buffer = find(bytes);
-            this.edition = buffer.edition;
+            this.version = buffer.version;
         }
 
         @Override
@@ -53,7 +53,7 @@ final class ReadableSource implements BufferSource {
 
                 @Override
                 public boolean intact() {
-                    return buffer.edition == edition;
+                    return buffer.version == version;
                 }
 
                 @Override
@@ -89,15 +89,15 @@ final class ReadableSource implements BufferSource {
     }
 
     @Override
-    public boolean hasRoom(long bytes) {
-        return bytes <= room;
+    public boolean hasSharedCapacity(long bytes) {
+        return bytes <= capacity;
     }
 
     @Override
-    public void renew(ByteBuffer buffer) {
+    public void invalidate(ByteBuffer buffer) {
         Buffer found = find(buffer);
         if (found != null) {
-            found.edition++;
+            found.version++;
         }
     }
 }

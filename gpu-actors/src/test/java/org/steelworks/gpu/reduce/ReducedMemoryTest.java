@@ -25,8 +25,8 @@ class ReducedMemoryTest {
 
     @BeforeEach
     void keepRoot() {
-        roots.keepOwn(ROOT, roots.newGradient(table));
-        roots.own(B, ROOT).putFloat(0, 1);
+        roots.putLocal(ROOT, roots.newGradient(table));
+        roots.local(B, ROOT).putFloat(0, 1);
     }
 
     private static BitSet bucket(int bucket) {
@@ -36,43 +36,43 @@ class ReducedMemoryTest {
     }
 
     @Test
-    void whatNobodyElseReadsTakesTheMemoryOfTheFirstOwnRoot() {
-        reduced.reducing(B).putFloat(0, 2);
+    void shouldReuseTheFirstLocalRootForUnsharedBuckets() {
+        reduced.reductionBuffer(B).putFloat(0, 2);
 
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
-        assertThat(roots.own(B, ROOT).getFloat(0)).isEqualTo(2);
+        assertThat(roots.local(B, ROOT).getFloat(0)).isEqualTo(2);
         assertThat(reduced.intact(B)).isTrue();
     }
 
     @Test
-    void whatOthersReadStaysWhileTheNextLeafIsComputedUntilTheBucketIsReducedAgain() {
+    void shouldKeepASharedBucketUntilItsNextReduction() {
         reduced.enterGeneration(bucket(B));
-        reduced.reducing(B).putFloat(0, 2);
+        reduced.reductionBuffer(B).putFloat(0, 2);
         ReadableSource.Sent sent = source.send(reduced.bytes(B));
 
         reduced.drop();
-        roots.dropOwn();
-        roots.keepOwn(ROOT, roots.newGradient(table));
-        roots.own(B, ROOT).putFloat(0, 3);
+        roots.dropLocal();
+        roots.putLocal(ROOT, roots.newGradient(table));
+        roots.local(B, ROOT).putFloat(0, 3);
         assertThat(sent.open().intact()).isTrue();
         assertThat(sent.open().bytes().getFloat(0)).isEqualTo(2);
-        reduced.reducing(0);
+        reduced.reductionBuffer(0);
         assertThat(sent.open().intact()).isTrue();
 
-        reduced.reducing(B);
+        reduced.reductionBuffer(B);
         assertThat(sent.open().intact()).isFalse();
     }
 
     @Test
-    void aGenerationWithoutReadersDoesNotTouchWhatOthersMayStillRead() {
+    void shouldNotOverwriteASharedBufferInAGenerationWithoutReaders() {
         reduced.enterGeneration(bucket(B));
-        reduced.reducing(B).putFloat(0, 2);
+        reduced.reductionBuffer(B).putFloat(0, 2);
         ReadableSource.Sent sent = source.send(reduced.bytes(B));
 
         reduced.enterGeneration(new BitSet());
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
         reduced.drop();
-        reduced.reducing(B).putFloat(0, 4);
+        reduced.reductionBuffer(B).putFloat(0, 4);
 
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(4);
         assertThat(sent.open().intact()).isTrue();
@@ -80,62 +80,62 @@ class ReducedMemoryTest {
     }
 
     @Test
-    void withoutRoomForAllBucketsThatOthersReadNoneTakesIt() {
+    void shouldUseNoSharedMemoryUnlessAllBucketsFit() {
         BitSet both = bucket(B);
         both.set(0);
-        long all = (buckets.bucket(0).length() + buckets.bucket(B).length()) * (long) Float.BYTES;
+        long totalBytes = (buckets.bucket(0).length() + buckets.bucket(B).length()) * (long) Float.BYTES;
         int before = source.count();
-        source.room = all - 1;
+        source.capacity = totalBytes - 1;
         reduced.enterGeneration(both);
 
-        reduced.reducing(B).putFloat(0, 2);
+        reduced.reductionBuffer(B).putFloat(0, 2);
 
         assertThat(source.count()).isEqualTo(before);
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
         // the dedicated private buffer is sent by copy, whereas the root's memory would be read in place
         assertThat(source.shares(reduced.bytes(B))).isFalse();
-        assertThat(roots.own(B, ROOT).getFloat(0)).isEqualTo(1);
+        assertThat(roots.local(B, ROOT).getFloat(0)).isEqualTo(1);
     }
 
     @Test
-    void withRoomForAllEachOfThemGetsIt() {
+    void shouldUseSharedMemoryIfAllBucketsFit() {
         BitSet both = bucket(B);
         both.set(0);
         int before = source.count();
-        source.room = (buckets.bucket(0).length() + buckets.bucket(B).length()) * (long) Float.BYTES;
+        source.capacity = (buckets.bucket(0).length() + buckets.bucket(B).length()) * (long) Float.BYTES;
         reduced.enterGeneration(both);
 
-        reduced.reducing(B);
-        source.room = 0;
-        reduced.reducing(0);
+        reduced.reductionBuffer(B);
+        source.capacity = 0;
+        reduced.reductionBuffer(0);
 
         assertThat(source.count()).isEqualTo(before + 2);
         assertThat(source.shares(reduced.bytes(0))).isTrue();
     }
 
     @Test
-    void thereIsNoFurtherMemoryWhereOthersCannotReadTheRoots() {
-        RootMemory own = new RootMemory(buckets, DType.F32, BufferSource.PRIVATE);
-        own.keepOwn(ROOT, own.newGradient(table));
-        ReducedMemory there = new ReducedMemory(buckets, own, BufferSource.PRIVATE);
-        there.enterGeneration(bucket(B));
+    void shouldAllocateNothingIfRootsArePrivate() {
+        RootMemory privateRoots = new RootMemory(buckets, DType.F32, BufferSource.PRIVATE);
+        privateRoots.putLocal(ROOT, privateRoots.newGradient(table));
+        ReducedMemory privateReduced = new ReducedMemory(buckets, privateRoots, BufferSource.PRIVATE);
+        privateReduced.enterGeneration(bucket(B));
 
-        there.reducing(B).putFloat(0, 2);
+        privateReduced.reductionBuffer(B).putFloat(0, 2);
 
-        assertThat(own.own(B, ROOT).getFloat(0)).isEqualTo(2);
+        assertThat(privateRoots.local(B, ROOT).getFloat(0)).isEqualTo(2);
     }
 
     @Test
-    void aBucketOfAnotherMemberIsReadWhereItLiesAndClosedWhenItIsDropped() {
-        ByteBuffer there = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
-        there.putFloat(0, 5);
-        ReadableSource.Sent sent = source.send(there);
+    void shouldReadARemoteBucketInPlaceAndCloseItOnDrop() {
+        ByteBuffer remote = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
+        remote.putFloat(0, 5);
+        ReadableSource.Sent sent = source.send(remote);
 
-        assertThat(reduced.keep(B, sent)).isTrue();
+        assertThat(reduced.attachRemote(B, sent)).isTrue();
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(5);
         assertThat(reduced.intact(B)).isTrue();
         assertThat(sent.open).isOne();
-        source.renew(there);
+        source.invalidate(remote);
         assertThat(reduced.intact(B)).isFalse();
 
         reduced.drop();
@@ -144,25 +144,25 @@ class ReducedMemoryTest {
     }
 
     @Test
-    void whatIsGoneIsNotKept() {
-        ByteBuffer there = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
-        ReadableSource.Sent sent = source.send(there);
-        source.renew(there);
+    void shouldRejectAnInvalidatedRemoteBucket() {
+        ByteBuffer remote = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
+        ReadableSource.Sent sent = source.send(remote);
+        source.invalidate(remote);
 
-        assertThat(reduced.keep(B, sent)).isFalse();
-        assertThat(reduced.keep(B, () -> null)).isFalse();
+        assertThat(reduced.attachRemote(B, sent)).isFalse();
+        assertThat(reduced.attachRemote(B, () -> null)).isFalse();
 
         assertThat(sent.open).isZero();
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(1);
     }
 
     @Test
-    void whatArrivesAsBytesReplacesWhatWasReadElsewhere() {
-        ByteBuffer there = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
-        ReadableSource.Sent sent = source.send(there);
-        reduced.keep(B, sent);
+    void shouldReplaceARemoteViewWithReceivedBytes() {
+        ByteBuffer remote = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
+        ReadableSource.Sent sent = source.send(remote);
+        reduced.attachRemote(B, sent);
 
-        reduced.arriving(B).putFloat(0, 6);
+        reduced.receiveBuffer(B).putFloat(0, 6);
 
         assertThat(sent.open).isZero();
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(6);

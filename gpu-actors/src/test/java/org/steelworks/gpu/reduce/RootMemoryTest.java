@@ -21,29 +21,29 @@ class RootMemoryTest {
     private final RootMemory roots = new RootMemory(BucketPlan.of(table), DType.F32, source);
 
     @Test
-    void gradientsAloneLieWhereOthersCanReadThem() {
-        roots.keepOwn(LEFT, roots.newGradient(table));
+    void shouldAllocateOnlyGradientsInSharedMemory() {
+        roots.putLocal(LEFT, roots.newGradient(table));
         roots.inbox(0, RIGHT);
 
         assertThat(source.count()).isEqualTo(table.vectors().size());
     }
 
     @Test
-    void ownRootsAreShutBeforeTheirMemoryIsWrittenAgain() {
+    void shouldInvalidateLocalRootsBeforeReuse() {
         FlatVectors gradient = roots.newGradient(table);
-        roots.keepOwn(LEFT, gradient);
-        ReadableSource.Sent sent = source.send(roots.own(0, LEFT));
+        roots.putLocal(LEFT, gradient);
+        ReadableSource.Sent sent = source.send(roots.local(0, LEFT));
         assertThat(sent.open().intact()).isTrue();
 
-        roots.dropOwn();
+        roots.dropLocal();
 
         assertThat(sent.open().intact()).isFalse();
     }
 
     @Test
-    void aGenerationShutsWhatOlderOnesSentAndFreesRootsThatItDoesNotSend() {
-        roots.keepOwn(LEFT, roots.newGradient(table));
-        ReadableSource.Sent sent = source.send(roots.own(0, LEFT));
+    void shouldInvalidateSentRootsAndFreeUnusedOnesInANewGeneration() {
+        roots.putLocal(LEFT, roots.newGradient(table));
+        ReadableSource.Sent sent = source.send(roots.local(0, LEFT));
         ByteBuffer left = roots.inbox(0, LEFT);
         ByteBuffer right = roots.inbox(0, RIGHT);
         left.putFloat(0, 3);

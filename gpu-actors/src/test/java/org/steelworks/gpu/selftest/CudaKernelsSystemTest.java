@@ -45,7 +45,7 @@ class CudaKernelsSystemTest {
 
     @BeforeEach
     @AfterEach
-    void beAnH800() {
+    void resetToH800() {
         StandIn.configure(StandIn.H800, StandIn.MEMORY);
         StandIn.resetCounters();
     }
@@ -61,13 +61,13 @@ class CudaKernelsSystemTest {
         });
         all.run();
 
-        StandIn.Figures seen = StandIn.figures();
-        assertThat(seen.launches("flash_bwd") > 0).isEqualTo(precision == BF16_MIXED);
-        assertThat(seen.launches("fmha_cutlassB") > 0).isEqualTo(precision == FP32);
+        StandIn.Figures figures = StandIn.figures();
+        assertThat(figures.launches("flash_bwd") > 0).isEqualTo(precision == BF16_MIXED);
+        assertThat(figures.launches("fmha_cutlassB") > 0).isEqualTo(precision == FP32);
         all.run();
         assertThat(StandIn.figures().get("device bytes"))
                 .as("only cuBLAS's workspaces stay")
-                .isEqualTo(seen.get("device bytes"));
+                .isEqualTo(figures.get("device bytes"));
     }
 
     @Test
@@ -86,10 +86,10 @@ class CudaKernelsSystemTest {
     void aMicroBatchOfSteelLlmStaysWithinItsBounds() {
         ModelSpec model = TrainingRate.STEEL_LLM;
         assertThat(ParameterTable.of(model).elements()).isEqualTo(1_122_922_770L);
-        Map<String, StandIn.Figures> at = microBatch(model, 8, 2048);
-        StandIn.Figures all = at.get("end");
+        Map<String, StandIn.Figures> snapshots = microBatch(model, 8, 2048);
+        StandIn.Figures all = snapshots.get("end");
         double head =
-                at.get("after the head").traffic() - at.get("before the head").traffic();
+                snapshots.get("after the head").traffic() - snapshots.get("before the head").traffic();
         System.out.printf(
                 "a micro-batch of 8 x 2048: %d launches, %.0f GB of traffic (%.0f GB in the head), %.1f GiB at the peak%n",
                 all.launches(""), all.traffic() / GB, head / GB, all.get("peak device bytes") / (1 << 30));
@@ -113,7 +113,7 @@ class CudaKernelsSystemTest {
 
     @ParameterizedTest
     @CsvSource({"qwen3", "'softmoe_v1, senet'", "'softmoe_v2, raw'", "'softmoe_v3, senet'"})
-    void mfuCountsTheProductsThatCublasIsGiven(String name) {
+    void shouldCountTheSameFlopsAsCublas(String name) {
         ModelSpec model = SelfTestCase.all(BF16_MIXED).stream()
                 .filter(test -> test.name().equals(name))
                 .findFirst()
@@ -131,16 +131,16 @@ class CudaKernelsSystemTest {
     /** The figures at three moments of the second micro-batch of a leaf. */
     private static Map<String, StandIn.Figures> microBatch(ModelSpec model, int rows, int length) {
         ParameterTable table = ParameterTable.of(model);
-        Map<String, StandIn.Figures> at = new HashMap<>();
+        Map<String, StandIn.Figures> snapshots = new HashMap<>();
         SectionListener listener = new SectionListener() {
             @Override
             public void beforeForward(int section) {
-                at.put("before the head", StandIn.figures());
+                snapshots.put("before the head", StandIn.figures());
             }
 
             @Override
             public void onGradient(int section) {
-                at.putIfAbsent("after the head", StandIn.figures());
+                snapshots.putIfAbsent("after the head", StandIn.figures());
             }
         };
         MicroBatch batch = MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length);
@@ -149,14 +149,14 @@ class CudaKernelsSystemTest {
             try (SteelDecoder decoder =
                             new SteelDecoder(gpu, table, BF16_MIXED, Arithmetic.NEWEST.forRun(table.spec(), null));
                     DeviceVectors weights = decoder.bind(TrainingRate.weights(table, BF16_MIXED));
-                    DeviceVectors sums = decoder.gradientAlone()) {
+                    DeviceVectors sums = decoder.deviceOnlyGradient()) {
                 StandIn.resetCounters();
                 StandIn.countingTraffic(() -> decoder.forwardBackward(
                         batch, weights, loss, new GradientTarget(sums, true, 1), 0, listener, () -> false));
-                at.put("end", StandIn.figures());
+                snapshots.put("end", StandIn.figures());
             }
         });
-        return at;
+        return snapshots;
     }
 
     @Test
@@ -164,7 +164,7 @@ class CudaKernelsSystemTest {
         OnDevice.run(Placement.CUDA, gpu -> {
             StandIn.configure(StandIn.H800, (long) StandIn.figures().get("device bytes") + (5L << 30));
             for (int attempt = 0; attempt < 3; attempt++) {
-                try (DeviceTensor large = gpu.memory().unset(1L << 30)) {
+                try (DeviceTensor large = gpu.memory().empty(1L << 30)) {
                     Throwable failure =
                             catchThrowable(() -> gpu.kernel("narrow").run(large));
 
@@ -186,12 +186,12 @@ class CudaKernelsSystemTest {
         "12, BF16_MIXED, 90, 'multiple of 8, and this model has 12'",
         "64, BF16_MIXED, 75, 'this GPU has 7.5'"
     })
-    void refusesWhatAttentionDoesNotSupport(int headSize, TrainSpec.Precision precision, int capability, String said) {
+    void refusesWhatAttentionDoesNotSupport(int headSize, TrainSpec.Precision precision, int capability, String message) {
         OnDevice.run(Placement.CUDA, gpu -> {
             StandIn.configure(capability, StandIn.MEMORY);
             assertThatThrownBy(() -> SelfTestPasses.compute(gpu, withHeads(headSize, precision)))
                     .isInstanceOf(DeviceMissingException.class)
-                    .hasMessageContaining(said);
+                    .hasMessageContaining(message);
         });
     }
 
@@ -216,9 +216,9 @@ class CudaKernelsSystemTest {
     void measuresThePeakInTheRunsPrecision(TrainSpec.Precision precision, String used, String unused) {
         OnDevice.run(Placement.CUDA, gpu -> GemmRate.measure(gpu, precision, System::nanoTime));
 
-        StandIn.Figures seen = StandIn.figures();
-        assertThat(seen.get(used)).isPositive();
-        assertThat(seen.get(unused)).isZero();
-        assertThat(seen.get("waits")).as("one for each product").isEqualTo(seen.launches("cublas"));
+        StandIn.Figures figures = StandIn.figures();
+        assertThat(figures.get(used)).isPositive();
+        assertThat(figures.get(unused)).isZero();
+        assertThat(figures.get("waits")).as("one for each product").isEqualTo(figures.launches("cublas"));
     }
 }

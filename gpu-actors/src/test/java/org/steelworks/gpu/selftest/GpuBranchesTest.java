@@ -85,12 +85,12 @@ class GpuBranchesTest {
     void theHeadsSinglePassGivesTheSumOfItsThreePasses() {
         SelfTestCase test = SelfTestCase.ofRun(TrainingRate.STEEL_LLM, TrainSpec.Precision.BF16_MIXED, null);
         OnDevice.run(cpu -> {
-            try (KernelLibrary three = withBf16Head().open();
-                    KernelLibrary one = withBf16Head()
+            try (KernelLibrary threePasses = withBf16Head().open();
+                    KernelLibrary singlePass = withBf16Head()
                             .replace("store_scaled", "ops.prim.is_cuda(sum)", "True")
                             .open()) {
                 // a fused multiplication and addition in fp32
-                assertThat(SelfTest.run(three, one, test).difference()).isLessThan(1e-6);
+                assertThat(SelfTest.run(threePasses, singlePass, test).difference()).isLessThan(1e-6);
             }
         });
     }

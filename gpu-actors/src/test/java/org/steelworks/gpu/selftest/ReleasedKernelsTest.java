@@ -14,16 +14,16 @@ import org.steelworks.gpu.tensor.Placement;
 /** Evaluations and LoRA runs must be bit-identical to the kernel source named in their fingerprints. */
 class ReleasedKernelsTest {
     @Test
-    void shouldScoreAndAdaptWithTheBitsOfTheKeptText() {
+    void shouldMatchTheArchivedKernelsInScoringAndLora() {
         OnDevice.run(library -> {
-            try (KernelLibrary kept =
+            try (KernelLibrary archived =
                     KernelLibrary.open(Placement.HOST, KeptKernels.all().get(KeptKernels.LORA))) {
                 for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
                     for (SelfTestCase test : cases(precision)) {
                         assertThat(SelfTestPasses.compute(library, test))
                                 .as("%s %s", test.name(), precision)
                                 .isNotEmpty()
-                                .containsExactlyEntriesOf(SelfTestPasses.compute(kept, test));
+                                .containsExactlyEntriesOf(SelfTestPasses.compute(archived, test));
                     }
                 }
             }

@@ -75,13 +75,13 @@ class SelfTestTest {
                 "add_rows | return sum_VD | return torch.div_(sum_VD, 0.) | embed_tokens",
                 "add_rows | return sum_VD | return torch.add_(sum_VD, torch.rand_like(sum_VD), alpha=1e-7) | different bits"
             })
-    void refusesADeviceWithAWrongKernel(String kernel, String text, String wrong, String said) {
+    void refusesADeviceWithAWrongKernel(String kernel, String text, String wrong, String message) {
         OnDevice.run(cpu -> {
             try (KernelLibrary device =
                     new EditedKernels().replace(kernel, text, wrong).open()) {
                 assertThatThrownBy(() -> SelfTest.require(cpu, device, STEEL))
                         .isInstanceOf(DeviceMissingException.class)
-                        .hasMessageContainingAll("failed its self-test", said, "steel doctor --gpu");
+                        .hasMessageContainingAll("failed its self-test", message, "steel doctor --gpu");
             }
         });
     }

@@ -14,23 +14,23 @@ import org.steelworks.gpu.fixture.TinyModels;
 class RunMemoryTest {
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
-    void shouldGiveUpTheStateOfOtherBucketsOnceAndNoComputeWeights(TrainSpec.Precision precision) {
+    void shouldReleaseUnheldStateOnceAndKeepComputeWeights(TrainSpec.Precision precision) {
         RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), precision);
         int buckets = memory.buckets().size();
         for (int bucket = 0; bucket < buckets; bucket++) {
             memory.weight(bucket).putInt(0, bucket);
-            memory.moment(bucket).putInt(0, bucket);
-            memory.square(bucket).putInt(0, bucket);
+            memory.firstMoment(bucket).putInt(0, bucket);
+            memory.secondMoment(bucket).putInt(0, bucket);
             memory.computeWeight(bucket).putInt(0, -1);
         }
         BitSet held = new BitSet();
         held.set(0, 2);
-        int masters = (int) IntStream.range(2, buckets).filter(memory::narrowed).count();
+        int masters = (int) IntStream.range(2, buckets).filter(memory::hasBf16Copy).count();
 
         List<ByteBuffer> unused = memory.retain(held);
 
         assertThat(unused).hasSize(2 * (buckets - 2) + masters).allMatch(buffer -> buffer.getInt(0) >= 2);
-        assertThat(memory.moment(1).getInt(0)).isOne();
+        assertThat(memory.firstMoment(1).getInt(0)).isOne();
         assertThat(memory.retain(held)).isEmpty();
     }
 }

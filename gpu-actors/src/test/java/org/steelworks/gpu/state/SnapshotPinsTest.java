@@ -55,7 +55,7 @@ class SnapshotPinsTest {
         });
         assertThat(writing.await(20, TimeUnit.SECONDS)).isTrue();
 
-        CompletableFuture<Void> verdict = CompletableFuture.runAsync(() -> {
+        CompletableFuture<Void> abandoner = CompletableFuture.runAsync(() -> {
             while (!pins.isWaiting()) {
                 Thread.onSpinWait();
             }
@@ -63,7 +63,7 @@ class SnapshotPinsTest {
         });
         pins.beforeUpdate(0);
 
-        verdict.get(20, TimeUnit.SECONDS);
+        abandoner.get(20, TimeUnit.SECONDS);
         assertThat(pins.waits()).isPositive();
         assertThatThrownBy(() -> pins.pin(all)).hasMessageContaining("still being written");
         hangs.countDown();
@@ -75,7 +75,7 @@ class SnapshotPinsTest {
     }
 
     @Test
-    void whatAnUpdateOverwritesIsKeptForTheSnapshot() throws Exception {
+    void shouldCopyABucketBeforeItIsOverwritten() throws Exception {
         set(1);
         pins.pin(all);
         pins.beforeUpdate(0);

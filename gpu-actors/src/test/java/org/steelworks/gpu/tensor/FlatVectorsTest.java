@@ -24,7 +24,7 @@ class FlatVectorsTest {
     private final ParameterTable table = TinyModels.table("raw_raw");
 
     @Test
-    void namedTensorsComeBackAsTheyWent() {
+    void shouldRoundTripNamedTensors() {
         FlatVectors vectors = TinyModels.weights("raw_raw");
         GoldenFiles.tensors("raw_raw/model.safetensors").forEach((name, tensor) -> assertThat(
                         GoldenFiles.floats(vectors.tensors().get(name)))
@@ -54,29 +54,29 @@ class FlatVectorsTest {
 
     @Test
     void initialWeightsFollowTheSeed() {
-        FlatVectors one = FlatVectors.initial(table, 1);
-        assertThat(one.bytes(1)).isEqualTo(FlatVectors.initial(table, 1).bytes(1));
-        assertThat(one.bytes(1)).isNotEqualTo(FlatVectors.initial(table, 2).bytes(1));
-        assertThat(GoldenFiles.floats(one.tensors().get("model.norm.weight"))).containsOnly(1f);
+        FlatVectors weights = FlatVectors.initial(table, 1);
+        assertThat(weights.bytes(1)).isEqualTo(FlatVectors.initial(table, 1).bytes(1));
+        assertThat(weights.bytes(1)).isNotEqualTo(FlatVectors.initial(table, 2).bytes(1));
+        assertThat(GoldenFiles.floats(weights.tensors().get("model.norm.weight"))).containsOnly(1f);
     }
 
     @Test
-    void memoryThatKernelsCannotTakeIsRefused() {
+    void shouldRejectUnalignedHeapOrMissingBuffers() {
         List<ByteBuffer> buffers = new ArrayList<>();
         for (FlatVector vector : table.vectors()) {
             buffers.add(AlignedBuffers.allocate(DType.F32, vector.length()));
         }
-        FlatVectors.over(table, buffers);
+        FlatVectors.wrap(table, buffers);
         int bytes = buffers.get(0).capacity();
         buffers.set(0, AlignedBuffers.allocate(bytes + 4).slice(4, bytes));
-        assertThatThrownBy(() -> FlatVectors.over(table, buffers)).hasMessageContaining("64-byte boundary");
+        assertThatThrownBy(() -> FlatVectors.wrap(table, buffers)).hasMessageContaining("64-byte boundary");
         buffers.set(0, ByteBuffer.allocate(bytes));
-        assertThatThrownBy(() -> FlatVectors.over(table, buffers)).hasMessageContaining("direct buffer");
-        assertThatThrownBy(() -> FlatVectors.over(table, List.of())).hasMessageContaining("0 buffers were given");
+        assertThatThrownBy(() -> FlatVectors.wrap(table, buffers)).hasMessageContaining("direct buffer");
+        assertThatThrownBy(() -> FlatVectors.wrap(table, List.of())).hasMessageContaining("0 buffers were given");
     }
 
     @Test
-    void aTensorViewIsTheBuffersOwnMemory() {
+    void shouldShareMemoryBetweenViewAndBuffer() {
         OnDevice.run(library -> {
             ByteBuffer buffer = AlignedBuffers.allocate(DType.F32, 4);
             try (DeviceTensor view = library.memory().view(buffer, 2, 2);

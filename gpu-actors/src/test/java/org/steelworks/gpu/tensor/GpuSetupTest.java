@@ -11,7 +11,7 @@ import org.steelworks.gpu.tensor.GpuSetup.Build;
 
 class GpuSetupTest {
     @Test
-    void theNoticeSaysWhatToType() {
+    void shouldIncludeTheRemedyInTheNotice() {
         assertThat(notice(GpuSetup.of(1, "T4", 75, "12.0", Build.NONE)))
                 .contains("T4", "steel gpu install, then add --device cuda");
         assertThat(notice(GpuSetup.of(1, "H800", 90, "13.0", Build.INSTALLED))).endsWith("GPU, add --device cuda");

@@ -15,29 +15,29 @@ class PlacementTest {
     private final ByteBuffer host = AlignedBuffers.allocate(DType.F32, 3);
 
     private float[] afterTheHostChanged(Placement placement) {
-        float[][] seen = new float[1][];
+        float[][] result = new float[1][];
         OnDevice.run(placement, library -> {
             host.asFloatBuffer().put(new float[] {1, 2, 3});
             try (DeviceTensor input = library.input(host, DType.F32, 3)) {
                 host.asFloatBuffer().put(new float[] {4, 5, 6});
-                seen[0] = HostCopy.floats(library, input);
+                result[0] = HostCopy.floats(library, input);
             }
         });
-        return seen[0];
+        return result[0];
     }
 
     @Test
-    void shouldSeeTheHostsMemoryWhereItIsShared() {
+    void shouldViewSharedHostMemory() {
         assertThat(afterTheHostChanged(Placement.HOST)).containsExactly(4, 5, 6);
     }
 
     @Test
-    void shouldCopyWhereItIsApart() {
+    void shouldCopyToSeparateDeviceMemory() {
         assertThat(afterTheHostChanged(Placement.HOST_APART)).containsExactly(1, 2, 3);
     }
 
     @Test
-    void shouldSayWhatLibtorchLacks() {
+    void shouldReportACpuOnlyBuild() {
         assertThatThrownBy(() -> OnDevice.run(Placement.CUDA, library -> {}))
                 .isInstanceOf(DeviceMissingException.class)
                 .hasMessageContaining("is a CPU-only build")
@@ -45,18 +45,18 @@ class PlacementTest {
     }
 
     @Test
-    void shouldLockPagesForCudaAlone() {
+    void shouldPinMemoryOnlyForCuda() {
         try (HostPages pages = HostPages.of(Placement.HOST_APART)) {
-            pages.lock(host);
+            pages.pin(host);
 
-            assertThat(pages.locking(BufferSource.PRIVATE)).isSameAs(BufferSource.PRIVATE);
+            assertThat(pages.pinning(BufferSource.PRIVATE)).isSameAs(BufferSource.PRIVATE);
         }
     }
 
     @Test
-    void shouldGoOnWithoutLockedPagesWhereThereIsNoDriver() {
+    void shouldContinueUnpinnedWithoutADriver() {
         try (HostPages pages = HostPages.of(Placement.CUDA)) {
-            ByteBuffer buffer = pages.locking(BufferSource.PRIVATE).allocate(64);
+            ByteBuffer buffer = pages.pinning(BufferSource.PRIVATE).allocate(64);
 
             assertThat(buffer.remaining()).isEqualTo(64);
         }

@@ -67,7 +67,7 @@ class ApartDeviceTest {
 
     @ParameterizedTest
     @MethodSource("runs")
-    void shouldHandOutRootsThatAreWholeWhenTheyAreReported(String variant, TrainSpec.Precision precision) {
+    void shouldReportOnlyCompleteRootSections(String variant, TrainSpec.Precision precision) {
         checkSame(setup(variant, precision), ApartDeviceTest::roots);
     }
 
@@ -83,9 +83,9 @@ class ApartDeviceTest {
     void shouldReuseTheHostMemoryOfRootsWhenWorkersComeAndGo() {
         RunSetup setup = setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
         OnDevice.run(host -> {
-            try (KernelLibrary apart = KernelLibrary.open(Placement.HOST_APART);
+            try (KernelLibrary separate = KernelLibrary.open(Placement.HOST_APART);
                     RunDevice device =
-                            new RunDevice(host, apart, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
+                            new RunDevice(host, separate, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
                 Set<Long> addresses = new HashSet<>();
                 for (int step = 1; step <= 6; step++) {
                     device.compute(
@@ -94,7 +94,7 @@ class ApartDeviceTest {
                             leaf -> blocks(setup, 0, leaf, MICRO_BATCH * ACCUMULATE),
                             () -> false,
                             (root, section) -> addresses.add(
-                                    BufferUtil.address(device.roots().own(0, root))));
+                                    BufferUtil.address(device.roots().local(0, root))));
                 }
                 assertThat(addresses).hasSize(2);
             }
@@ -111,8 +111,8 @@ class ApartDeviceTest {
     private static void checkSame(RunSetup setup, Trial trial) {
         OnDevice.run(host -> {
             List<Object> expected = trial.run(host, host, setup);
-            try (KernelLibrary apart = KernelLibrary.open(Placement.HOST_APART)) {
-                assertThat(trial.run(host, apart, setup)).isEqualTo(expected);
+            try (KernelLibrary separate = KernelLibrary.open(Placement.HOST_APART)) {
+                assertThat(trial.run(host, separate, setup)).isEqualTo(expected);
             }
         });
     }
@@ -121,33 +121,33 @@ class ApartDeviceTest {
     static List<Object> train(KernelLibrary host, KernelLibrary compute, RunSetup setup)
             throws IOException, InterruptedException {
         long open = compute.memory().openTensors();
-        List<Object> told = new ArrayList<>();
+        List<Object> observed = new ArrayList<>();
         try (RunDevice device =
                 new RunDevice(host, compute, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
             TrainStep trainer = new TrainStep(
                     device, StepSpecs.of(setup, device.memory().buckets().size()));
             trainer.load(Base.initial());
-            told.add(device.validationLoss(blocks(setup, -1, 0, MICRO_BATCH), () -> false));
+            observed.add(device.validationLoss(blocks(setup, -1, 0, MICRO_BATCH), () -> false));
             for (int step = 0; step < STEPS; step++) {
                 int number = step;
                 Decision decision =
                         trainer.run(step + 1, step, leaf -> blocks(setup, number, leaf, MICRO_BATCH * ACCUMULATE));
                 assertThat(decision.apply()).isTrue();
-                told.add(decision);
-                told.add(device.validationLoss(blocks(setup, -1, 1, MICRO_BATCH), () -> false));
+                observed.add(decision);
+                observed.add(device.validationLoss(blocks(setup, -1, 1, MICRO_BATCH), () -> false));
             }
             for (Bucket bucket : device.memory().buckets().buckets()) {
-                told.add(copy(device.memory().weight(bucket.ordinal())));
-                told.add(copy(device.memory().computeWeight(bucket.ordinal())));
+                observed.add(copy(device.memory().weight(bucket.ordinal())));
+                observed.add(copy(device.memory().computeWeight(bucket.ordinal())));
             }
         }
         assertThat(compute.memory().openTensors()).isEqualTo(open);
-        return told;
+        return observed;
     }
 
     /** Every section of every root at the moment it is reported, of two steps with different ranges. */
     private static List<Object> roots(KernelLibrary host, KernelLibrary compute, RunSetup setup) throws IOException {
-        List<Object> told = new ArrayList<>();
+        List<Object> observed = new ArrayList<>();
         try (RunDevice device =
                 new RunDevice(host, compute, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
             List<List<Bucket>> sections =
@@ -162,14 +162,14 @@ class ApartDeviceTest {
                         leaf -> blocks(setup, range.from(), leaf, MICRO_BATCH * ACCUMULATE),
                         () -> false,
                         (LeafTree.Node root, int section) -> {
-                            told.add(root);
+                            observed.add(root);
                             for (Bucket bucket : sections.get(section)) {
-                                told.add(copy(device.roots().own(bucket.ordinal(), root)));
+                                observed.add(copy(device.roots().local(bucket.ordinal(), root)));
                             }
                         });
             }
         }
-        return told;
+        return observed;
     }
 
     private static ByteBuffer copy(ByteBuffer bytes) {

@@ -43,7 +43,7 @@ class CudaSumsSystemTest {
 
     @ParameterizedTest
     @EnumSource(TrainSpec.ReduceDtype.class)
-    void aGpuThatFitsOneLeafComputesMore(TrainSpec.ReduceDtype sums) {
+    void shouldMoveSumsToTheHostIfOnlyOneLeafFits(TrainSpec.ReduceDtype sums) {
         long gradient = ELEMENTS * sums.dtype().bytes();
         OnDevice.run(host -> {
             long oneLeaf = (long) step(host, sums, 1).get("device bytes");
@@ -59,20 +59,20 @@ class CudaSumsSystemTest {
     }
 
     private static StandIn.Figures step(KernelLibrary host, TrainSpec.ReduceDtype sums, int leaves) {
-        TrainSpec like =
+        TrainSpec template =
                 ApartDeviceTest.setup("tied", TrainSpec.Precision.BF16_MIXED).train();
         TrainSpec train = new TrainSpec(
                 1,
                 LEAVES,
                 1,
                 1,
-                like.optimizer(),
-                like.schedule(),
-                like.precision(),
+                template.optimizer(),
+                template.schedule(),
+                template.precision(),
                 1,
                 -100,
-                like.loss(),
-                like.nonFinite(),
+                template.loss(),
+                template.nonFinite(),
                 0,
                 0,
                 0,

@@ -48,17 +48,17 @@ class DpoWorkTest {
         return IntStream.range(row * length, (row + 1) * length)
                 .map(i -> mask[i] == 0
                         ? MarkedToken.padding((int) ids[i])
-                        : labels[i] < 0 ? MarkedToken.read((int) ids[i]) : MarkedToken.learnt((int) ids[i]))
+                        : labels[i] < 0 ? MarkedToken.read((int) ids[i]) : MarkedToken.target((int) ids[i]))
                 .toArray();
     }
 
-    private int[] samples(boolean kept) {
+    private int[] samples(boolean storedReference) {
         float[] reference = GoldenFiles.floats(golden.get("reference_logps"));
         return IntStream.range(0, PAIRS)
                 .mapToObj(pair -> {
                     int[] sample = PairSample.of(row(pair), row(pair + PAIRS));
-                    if (kept) {
-                        PairSample.keep(sample, reference[pair], reference[pair + PAIRS]);
+                    if (storedReference) {
+                        PairSample.setReference(sample, reference[pair], reference[pair + PAIRS]);
                     }
                     return sample;
                 })
@@ -83,23 +83,23 @@ class DpoWorkTest {
     }
 
     @Test
-    void shouldGiveTheSameLossWhetherTheReferenceIsKeptOrAsked() {
+    void shouldGiveTheSameLossWithAStoredOrComputedReference() {
         OnDevice.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32);
                     DeviceVectors policy = decoder.bind(
                             FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
-                    DeviceVectors start = decoder.bind(TinyModels.weights("raw_raw"));
+                    DeviceVectors initial = decoder.bind(TinyModels.weights("raw_raw"));
                     DeviceVectors sums = decoder.mirror(gradient)) {
-                DpoWork asking = new DpoWork(decoder, setup(), () -> start);
-                DpoWork knowing = new DpoWork(decoder, setup(), null);
+                DpoWork computedReference = new DpoWork(decoder, setup(), () -> initial);
+                DpoWork storedReference = new DpoWork(decoder, setup(), null);
 
-                assertThat(asking.loss(samples(false), policy, () -> false)).isCloseTo(expected, within(1e-5));
-                assertThat(knowing.loss(samples(true), policy, () -> false)).isCloseTo(expected, within(1e-5));
-                assertThat(asking.loss(samples(false), start, () -> false))
+                assertThat(computedReference.loss(samples(false), policy, () -> false)).isCloseTo(expected, within(1e-5));
+                assertThat(storedReference.loss(samples(true), policy, () -> false)).isCloseTo(expected, within(1e-5));
+                assertThat(computedReference.loss(samples(false), initial, () -> false))
                         .as("of the start itself")
                         .isCloseTo(Math.log(2), within(1e-12));
-                double learnt = asking.run(
+                double trainingLoss = computedReference.run(
                                         new long[] {0, 1},
                                         samples(false),
                                         policy,
@@ -108,7 +108,7 @@ class DpoWorkTest {
                                         () -> false)
                                 .sum()
                         / PAIRS;
-                assertThat(learnt).isCloseTo(expected, within(1e-5));
+                assertThat(trainingLoss).isCloseTo(expected, within(1e-5));
             }
         });
     }
@@ -119,15 +119,15 @@ class DpoWorkTest {
     void shouldStartAtExactlyLn2WithStoredReferenceValues(TrainSpec.Precision precision) {
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, TinyModels.table("raw_raw"), precision);
-                    DeviceVectors start = decoder.bind(TinyModels.weights("raw_raw"));
-                    DeviceVectors sums = decoder.gradientAlone()) {
+                    DeviceVectors initial = decoder.bind(TinyModels.weights("raw_raw"));
+                    DeviceVectors sums = decoder.deviceOnlyGradient()) {
                 int[] samples = IntStream.range(0, PAIRS)
                         .flatMap(pair -> {
                             int[] sample = PairSample.of(row(pair), row(pair + PAIRS));
                             MicroBatch rows = MicroBatch.ofRows(PairSample.rows(sample, 1), 2)
                                     .inGroups(2);
-                            TokenObjective.Seen seen = decoder.seen(rows, start, () -> false);
-                            PairSample.keep(sample, (float) seen.sum(0), (float) seen.sum(1));
+                            TokenObjective.Seen scores = decoder.tokenScores(rows, initial, () -> false);
+                            PairSample.setReference(sample, (float) scores.sum(0), (float) scores.sum(1));
                             return Arrays.stream(sample);
                         })
                         .toArray();
@@ -136,7 +136,7 @@ class DpoWorkTest {
                         .run(
                                 new long[] {0, 1},
                                 samples,
-                                start,
+                                initial,
                                 new GradientTarget(sums, false, 1),
                                 SectionListener.NONE,
                                 () -> false);

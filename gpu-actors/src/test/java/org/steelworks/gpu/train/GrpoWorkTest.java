@@ -48,7 +48,7 @@ class GrpoWorkTest {
         }
 
         @Override
-        public Set<Integer> ends() {
+        public Set<Integer> stopTokens() {
             return IntStream.range(0, 64).boxed().collect(Collectors.toSet());
         }
 
@@ -61,15 +61,15 @@ class GrpoWorkTest {
     /** The smallest entropy bonus is zero in fp32, but forces a full pass for every group. */
     @ParameterizedTest
     @EnumSource(ObjectiveSpec.Mean.class)
-    void groupsWithEqualRewardsGiveWhatTheirWholePassesGive(ObjectiveSpec.Mean mean) {
+    void shouldMatchTheFullPassWhenSkippingEqualRewardGroups(ObjectiveSpec.Mean mean) {
         OnDevice.run(library -> {
-            Result whole = leaf(library, mean, Double.MIN_VALUE);
+            Result full = leaf(library, mean, Double.MIN_VALUE);
 
             Result shortened = leaf(library, mean, 0);
 
-            assertThat(shortened).usingRecursiveComparison().isEqualTo(whole);
-            assertThat(whole.tokens()).isGreaterThan(24);
-            assertThat(whole.gradient()).isNotEqualTo(new float[whole.gradient().length]);
+            assertThat(shortened).usingRecursiveComparison().isEqualTo(full);
+            assertThat(full.tokens()).isGreaterThan(24);
+            assertThat(full.gradient()).isNotEqualTo(new float[full.gradient().length]);
         });
     }
 
@@ -108,12 +108,12 @@ class GrpoWorkTest {
     /** Adding zero removes the sign of a zero. */
     private static float[] values(FlatVectors vectors) {
         float[] values = new float[(int) vectors.table().elements()];
-        int at = 0;
+        int offset = 0;
         for (ByteBuffer buffer : vectors.buffers()) {
             FloatBuffer floats =
                     buffer.duplicate().order(ByteOrder.nativeOrder()).asFloatBuffer();
             while (floats.hasRemaining()) {
-                values[at++] = floats.get() + 0f;
+                values[offset++] = floats.get() + 0f;
             }
         }
         return values;

@@ -68,9 +68,9 @@ class LoraGoldenTest {
         assertThat(cases).isNotEmpty();
         OnDevice.run(library -> {
             long open = library.memory().openTensors();
-            for (Map.Entry<String, JsonNode> one : cases.properties()) {
+            for (Map.Entry<String, JsonNode> testCase : cases.properties()) {
                 Case golden = new Case(
-                        one.getKey(), one.getValue(), GoldenFiles.floats(expected.get(one.getKey())), precision);
+                        testCase.getKey(), testCase.getValue(), GoldenFiles.floats(expected.get(testCase.getKey())), precision);
                 golden.checkPasses(library);
                 golden.checkTrajectory(library);
             }
@@ -93,7 +93,7 @@ class LoraGoldenTest {
         OnDevice.run(library -> {
             FlatVectors full = gradient(library, base, null, batch, TrainSpec.Precision.FP32, 0)
                     .getValue();
-            FlatVectors low = gradient(library, base, adapter, batch, TrainSpec.Precision.FP32, 0)
+            FlatVectors lowRank = gradient(library, base, adapter, batch, TrainSpec.Precision.FP32, 0)
                     .getValue();
             for (String name : LoraSpec.ATTENTION) {
                 String module = LoraSpec.module(0, name);
@@ -103,7 +103,7 @@ class LoraGoldenTest {
                 for (int i = 0; i < g.length; i++) {
                     expected[i / a.length] += 2 * g[i] * a[i % a.length];
                 }
-                assertThat(difference(values(low, module + LoraAdapter.B), expected))
+                assertThat(difference(values(lowRank, module + LoraAdapter.B), expected))
                         .as(module)
                         .isLessThan(1e-4);
             }
@@ -127,7 +127,7 @@ class LoraGoldenTest {
             MicroBatchLoss loss = decoder.forwardBackward(
                     batch,
                     weights,
-                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                    CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                     new GradientTarget(sums, false, 1),
                     recompute,
                     SectionListener.NONE,
@@ -146,12 +146,12 @@ class LoraGoldenTest {
         return values;
     }
 
-    private static double difference(float[] found, float[] expected) {
-        assertThat(found).hasSameSizeAs(expected);
+    private static double difference(float[] actual, float[] expected) {
+        assertThat(actual).hasSameSizeAs(expected);
         double difference = 0;
         double largest = 0;
-        for (int i = 0; i < found.length; i++) {
-            difference = Math.max(difference, Math.abs(found[i] - expected[i]));
+        for (int i = 0; i < actual.length; i++) {
+            difference = Math.max(difference, Math.abs(actual[i] - expected[i]));
             largest = Math.max(largest, Math.abs(expected[i]));
         }
         return difference / largest;
@@ -212,8 +212,8 @@ class LoraGoldenTest {
                     PackedAdapter.NONE);
             int[] tokens = IntStream.range(0, ids.length)
                     .map(i -> i % LENGTH == 0
-                            ? MarkedToken.beginning(MarkedToken.read(ids[i]))
-                            : MarkedToken.learnt(ids[i]))
+                            ? MarkedToken.withExampleStart(MarkedToken.read(ids[i]))
+                            : MarkedToken.target(ids[i]))
                     .toArray();
             Map.Entry<Double, FlatVectors> plain =
                     gradient(library, base, adapter, MicroBatch.ofRows(tokens, ROWS), precision, 0);
@@ -239,52 +239,52 @@ class LoraGoldenTest {
                 long[] longs = Arrays.stream(ids).asLongStream().toArray();
                 decoder.logits(MicroBatch.of(longs, longs, ROWS), weights, logits, () -> false);
                 checkLogits("logits", floats(logits), 0);
-                ByteBuffer two = AlignedBuffers.allocate(DType.F32, 2L * vocabulary);
+                ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 2L * vocabulary);
                 decoder.read(Arrays.copyOf(ids, 7), weights, cache, () -> false).close();
-                decoder.step(new int[] {ids[7]}, weights, List.of(cache), 2, two, () -> false);
-                checkLogits("logits of a step", Arrays.copyOf(floats(two), vocabulary), 7);
+                decoder.step(new int[] {ids[7]}, weights, List.of(cache), 2, stepLogits, () -> false);
+                checkLogits("logits of a step", Arrays.copyOf(floats(stepLogits), vocabulary), 7);
             }
         }
 
         /** Checks a multi-token prefill and then a single token. */
-        private void checkCpuDecoder(String what, PackedWeights.Source source, PackedAdapter added) throws IOException {
+        private void checkCpuDecoder(String label, PackedWeights.Source source, PackedAdapter packedAdapter) throws IOException {
             PackedWeights packed = new PackedWeights(table.base(), false);
             packed.fill(source);
-            try (VectorModel model = new VectorModel(packed, added, 2)) {
+            try (VectorModel model = new VectorModel(packed, packedAdapter, 2)) {
                 PagedCache cache = new PagedCache(table.spec());
                 model.read(List.of(new VectorModel.Part(cache, Arrays.copyOf(ids, 7))), () -> false);
-                model.logits(0, 7, (logits, row) -> checkLogits(what, logits, row));
+                model.logits(0, 7, (logits, row) -> checkLogits(label, logits, row));
                 model.read(List.of(new VectorModel.Part(cache, new int[] {ids[7]})), () -> false);
-                model.logits(0, 1, (logits, row) -> checkLogits(what, logits, 7));
+                model.logits(0, 1, (logits, row) -> checkLogits(label, logits, 7));
             }
         }
 
-        private void checkLogits(String what, float[] found, int firstPosition) {
+        private void checkLogits(String label, float[] actual, int firstPosition) {
             float[] all = Arrays.copyOf(expected, ids.length * vocabulary);
             float[] replaced = all.clone();
-            System.arraycopy(found, 0, replaced, firstPosition * vocabulary, found.length);
-            assertThat(difference(replaced, all)).as("%s: %s", name, what).isLessThanOrEqualTo(bound("error"));
+            System.arraycopy(actual, 0, replaced, firstPosition * vocabulary, actual.length);
+            assertThat(difference(replaced, all)).as("%s: %s", name, label).isLessThanOrEqualTo(bound("error"));
         }
 
         /** After the logits and the loss, each parameter has its gradient's norm, its largest magnitude, and its samples. */
-        private void checkGradient(String what, Map.Entry<Double, FlatVectors> result) {
+        private void checkGradient(String label, Map.Entry<Double, FlatVectors> result) {
             FloatBuffer numbers = FloatBuffer.wrap(expected).position(ids.length * vocabulary);
             assertThat(Math.abs(result.getKey() / numbers.get() - 1))
                     .as("%s: loss", name)
                     .isLessThanOrEqualTo(bound("error"));
             for (String parameter : names()) {
-                float[] found = values(result.getValue(), parameter);
-                double norm = Math.sqrt(IntStream.range(0, found.length)
-                        .mapToDouble(i -> (double) found[i] * found[i])
+                float[] actual = values(result.getValue(), parameter);
+                double norm = Math.sqrt(IntStream.range(0, actual.length)
+                        .mapToDouble(i -> (double) actual[i] * actual[i])
                         .sum());
                 double difference = Math.abs(norm / numbers.get() - 1);
                 float largest = numbers.get();
-                int count = Math.min(SAMPLES, found.length);
+                int count = Math.min(SAMPLES, actual.length);
                 for (int i = 0; i < count; i++) {
-                    float sample = found[i * (found.length - 1) / Math.max(1, count - 1)];
+                    float sample = actual[i * (actual.length - 1) / Math.max(1, count - 1)];
                     difference = Math.max(difference, Math.abs(sample - numbers.get()) / largest);
                 }
-                assertThat(difference).as("%s: %s of %s", name, what, parameter).isLessThanOrEqualTo(bound("error"));
+                assertThat(difference).as("%s: %s of %s", name, label, parameter).isLessThanOrEqualTo(bound("error"));
             }
             assertThat(numbers.remaining()).isEqualTo(2 * STEPS);
         }

@@ -41,7 +41,7 @@ class PartialSumsTest {
     private final BucketPlan buckets = BucketPlan.of(table);
 
     /**
-     * @param room the maximum number of leaves whose sums fit the device. With 4, the sums move between host and device
+     * @param maxDeviceLeaves the maximum number of leaves whose sums fit the device. With 4, the sums move between host and device
      *     across steps.
      */
     @ParameterizedTest
@@ -54,7 +54,7 @@ class PartialSumsTest {
         "F32, HOST_APART, 4",
         "F32, HOST_APART, 11"
     })
-    void shouldRoundEachLeafAndEachSum(DType dtype, Placement placement, int room) {
+    void shouldRoundEachLeafAndEachSum(DType dtype, Placement placement, int maxDeviceLeaves) {
         List<LeafRange> single = new ArrayList<>();
         for (int leaf = 0; leaf < LEAVES; leaf++) {
             single.add(new LeafRange(leaf, leaf + 1));
@@ -68,7 +68,7 @@ class PartialSumsTest {
                 new LeafRange(4, 8),
                 single.get(3));
 
-        compute(dtype, placement, room, ranges, (node, values) -> assertThat(values)
+        compute(dtype, placement, maxDeviceLeaves, ranges, (node, values) -> assertThat(values)
                 .as("%s", node)
                 .isEqualTo(TREE.sum(node, leaves, (left, right) -> rounded(dtype, sum(left, right)))));
     }
@@ -91,7 +91,7 @@ class PartialSumsTest {
     private void compute(
             DType dtype,
             Placement placement,
-            int room,
+            int maxDeviceLeaves,
             List<LeafRange> ranges,
             BiConsumer<LeafTree.Node, float[]> eachRoot) {
         OnDevice.run(placement, library -> {
@@ -101,7 +101,7 @@ class PartialSumsTest {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.mirror(FlatVectors.initial(table, 1));
                     LeafComputation computation = new LeafComputation(
-                            new GradientPool(decoder, roots, transfer, count -> count > room),
+                            new GradientPool(decoder, roots, transfer, count -> count > maxDeviceLeaves),
                             weights,
                             roots,
                             setup,
@@ -125,7 +125,7 @@ class PartialSumsTest {
         float[] values = new float[Math.toIntExact(table.elements())];
         int next = 0;
         for (Bucket bucket : buckets.buckets()) {
-            ByteBuffer bytes = roots.own(bucket.ordinal(), root);
+            ByteBuffer bytes = roots.local(bucket.ordinal(), root);
             while (bytes.hasRemaining()) {
                 values[next++] = roots.dtype() == DType.BF16 ? Bfloat16.value(bytes.getShort()) : bytes.getFloat();
             }

@@ -61,9 +61,9 @@ class ReferenceTrajectoriesTest {
 
     private static int[] tokens(String folder, JsonNode manifest) {
         String variant = manifest.get("variant").asText();
-        String own = folder + "/tokens.safetensors";
-        String file = Files.exists(Path.of(own))
-                ? own
+        String localFile = folder + "/tokens.safetensors";
+        String file = Files.exists(Path.of(localFile))
+                ? localFile
                 : MODELS.resolve("trajectories/" + variant.substring(variant.indexOf('/') + 1) + "_fp32")
                         + "/tokens.safetensors";
         return Arrays.stream(GoldenFiles.longs(GoldenFiles.tensors(file).get("tokens")))

@@ -76,7 +76,7 @@ class SameResultsTest {
                     .as("runs of the first release go on as they are")
                     .isEqualTo(KeptKernels.FIRST);
             assertThat(train(KeptKernels.all().get(results), setup)).isEqualTo(bits);
-            assertThat(train(named(setup), setup)).isEqualTo(bits);
+            assertThat(train(fingerprintedKernels(setup), setup)).isEqualTo(bits);
         });
     }
 
@@ -84,12 +84,12 @@ class SameResultsTest {
     void shouldNameEveryKernelThatLoraUses() {
         RunSetup setup = ApartDeviceTest.setup("raw_raw_gqa2" + ApartDeviceTest.LORA, TrainSpec.Precision.BF16_MIXED);
         OnDevice.run(library ->
-                assertThat(train(named(setup), setup)).isEqualTo(ApartDeviceTest.train(library, library, setup)));
+                assertThat(train(fingerprintedKernels(setup), setup)).isEqualTo(ApartDeviceTest.train(library, library, setup)));
     }
 
     /** Packed rows, weighted tokens and generation with a KV cache: what SFT, DPO and GRPO add to pretraining. */
     @Test
-    void shouldFineTuneWithTheBitsOfTheKeptText() {
+    void shouldMatchTheArchivedKernelsInFineTuning() {
         checkAgainst(
                 KeptKernels.FINE_TUNING,
                 Arithmetic.V1,
@@ -127,15 +127,15 @@ class SameResultsTest {
                 List.of(TinyModels.table("raw_raw_gqa2"), TinyModels.table("softmoe_v3_senet")));
     }
 
-    private static void checkAgainst(String keptText, Arithmetic arithmetic, List<ParameterTable> tables) {
+    private static void checkAgainst(String archivedDigest, Arithmetic arithmetic, List<ParameterTable> tables) {
         OnDevice.run(library -> {
-            try (KernelLibrary kept =
-                    KernelLibrary.open(Placement.HOST, KeptKernels.all().get(keptText))) {
+            try (KernelLibrary archived =
+                    KernelLibrary.open(Placement.HOST, KeptKernels.all().get(archivedDigest))) {
                 for (ParameterTable table : tables) {
                     for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
                         assertThat(fineTune(library, table, precision, arithmetic))
                                 .as("%s %s", table.spec(), precision)
-                                .isEqualTo(fineTune(kept, table, precision, arithmetic));
+                                .isEqualTo(fineTune(archived, table, precision, arithmetic));
                     }
                 }
             }
@@ -145,16 +145,16 @@ class SameResultsTest {
     private static List<ByteBuffer> fineTune(
             KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         int[] tokens = IntStream.range(0, 32)
-                .map(i -> i % 11 == 0 ? MarkedToken.beginning(MarkedToken.read(i)) : MarkedToken.learnt(7 * i))
+                .map(i -> i % 11 == 0 ? MarkedToken.withExampleStart(MarkedToken.read(i)) : MarkedToken.target(7 * i))
                 .toArray();
         TokenObjective objective = new TokenObjective() {
             @Override
-            public Weighed weigh(Seen seen) {
-                return new Weighed(0, 1, seen.logProbs(), seen.entropies(), new double[0]);
+            public Weighed evaluate(Seen scores) {
+                return new Weighed(0, 1, scores.logProbs(), scores.entropies(), new double[0]);
             }
 
             @Override
-            public boolean wantsEntropy() {
+            public boolean needsEntropy() {
                 return true;
             }
         };
@@ -163,8 +163,8 @@ class SameResultsTest {
         try (SteelDecoder decoder = new SteelDecoder(library, table, precision, arithmetic);
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 3));
                 DeviceVectors sums = decoder.mirror(gradient);
-                KvCache one = decoder.cache(8);
-                KvCache other = decoder.cache(8)) {
+                KvCache first = decoder.cache(8);
+                KvCache second = decoder.cache(8)) {
             decoder.forwardBackward(
                     MicroBatch.ofRows(tokens, 2),
                     weights,
@@ -174,7 +174,7 @@ class SameResultsTest {
                     SectionListener.NONE,
                     () -> false);
             int[] pair = IntStream.range(0, 32)
-                    .map(i -> i % 16 < 6 ? MarkedToken.read(i % 16) : MarkedToken.learnt(i))
+                    .map(i -> i % 16 < 6 ? MarkedToken.read(i % 16) : MarkedToken.target(i))
                     .toArray();
             decoder.forwardBackward(
                     MicroBatch.ofRows(pair, 2).inGroups(2),
@@ -184,15 +184,15 @@ class SameResultsTest {
                     0,
                     SectionListener.NONE,
                     () -> false);
-            decoder.read(new int[] {5, 9, 2}, weights, one, () -> false).close();
-            decoder.copy(one, other, 2);
-            decoder.read(new int[] {4, 8}, weights, other, () -> false).close();
-            decoder.step(new int[] {1, 3}, weights, List.of(one, other), 2, logits, () -> false);
+            decoder.read(new int[] {5, 9, 2}, weights, first, () -> false).close();
+            decoder.copy(first, second, 2);
+            decoder.read(new int[] {4, 8}, weights, second, () -> false).close();
+            decoder.step(new int[] {1, 3}, weights, List.of(first, second), 2, logits, () -> false);
         }
         return Stream.concat(gradient.buffers().stream(), Stream.of(logits)).toList();
     }
 
-    private static KernelSource named(RunSetup setup) {
+    private static KernelSource fingerprintedKernels(RunSetup setup) {
         List<String> kernels =
                 new ArrayList<>(TrainingKernels.of(setup.model(), setup.objective(), setup.arithmetic()));
         kernels.add("cpu_capability");

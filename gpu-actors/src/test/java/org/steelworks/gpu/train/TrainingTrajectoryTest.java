@@ -31,7 +31,7 @@ class TrainingTrajectoryTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"plain", "clipped"})
-    void shouldTakeEveryStepOfTheOriginal(String run) {
+    void shouldMatchEveryStepOfSteelLlm(String run) {
         JsonNode expected = golden.get(run);
         JsonNode recipe = golden.get("recipe");
         double clip =
@@ -68,7 +68,7 @@ class TrainingTrajectoryTest {
     private static double sumOfSquaredMoments(RunMemory memory) {
         double sum = 0;
         for (int bucket = 0; bucket < memory.buckets().size(); bucket++) {
-            FloatBuffer moments = memory.moment(bucket).asFloatBuffer();
+            FloatBuffer moments = memory.firstMoment(bucket).asFloatBuffer();
             while (moments.hasRemaining()) {
                 double value = moments.get();
                 sum += value * value;
@@ -81,12 +81,12 @@ class TrainingTrajectoryTest {
         Map<String, HostTensor> golden = GoldenFiles.tensors("trajectory/final.safetensors");
         double[] all = new double[3];
         double[] core = new double[3];
-        for (Map.Entry<String, HostTensor> ours :
+        for (Map.Entry<String, HostTensor> actual :
                 memory.computeWeights().tensors().entrySet()) {
-            float[] a = GoldenFiles.floats(ours.getValue());
-            float[] b = GoldenFiles.floats(golden.get(ours.getKey()));
-            boolean isCore = !ours.getKey().equals("model.embed_tokens.weight")
-                    && !ours.getKey().endsWith("k_proj.bias");
+            float[] a = GoldenFiles.floats(actual.getValue());
+            float[] b = GoldenFiles.floats(golden.get(actual.getKey()));
+            boolean isCore = !actual.getKey().equals("model.embed_tokens.weight")
+                    && !actual.getKey().endsWith("k_proj.bias");
             for (int i = 0; i < a.length; i++) {
                 accumulate(all, a[i], b[i]);
                 if (isCore) {
@@ -105,8 +105,8 @@ class TrainingTrajectoryTest {
     }
 
     /** sums = [squares of differences, squares of the golden, largest difference]. */
-    private static void accumulate(double[] sums, double ours, double golden) {
-        double difference = ours - golden;
+    private static void accumulate(double[] sums, double actual, double golden) {
+        double difference = actual - golden;
         sums[0] += difference * difference;
         sums[1] += golden * golden;
         sums[2] = Math.max(sums[2], Math.abs(difference));

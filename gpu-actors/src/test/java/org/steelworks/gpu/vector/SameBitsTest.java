@@ -52,7 +52,7 @@ class SameBitsTest {
     /** Prints the lanes of the kernels in use, and the digests for several numbers of rows. */
     public static void main(String[] arguments) throws IOException {
         Set<Integer> lanes = Stream.of(WeightFormat.values())
-                .map(format -> KernelChoice.best(format).lanes())
+                .map(format -> KernelChoice.awaitBest(format).lanes())
                 .collect(Collectors.toSet());
         Set<String> digests = new HashSet<>();
         for (int rows = 1; rows <= 16; rows++) {
@@ -102,7 +102,7 @@ class SameBitsTest {
         return digest.digest().hex();
     }
 
-    private static String inProcess(Path jdk, String flag) throws Exception {
+    private static String runInChildProcess(Path jdk, String flag) throws Exception {
         Process process = new ProcessBuilder(
                         jdk.resolve("bin/java").toString(),
                         flag,
@@ -125,13 +125,13 @@ class SameBitsTest {
     @Test
     void theScalarLoopsAndTheWidestVectorsGiveTheStoredDigest() throws Exception {
         assertThat(digest(TOKENS, 1)).isEqualTo(DIGEST);
-        assertThat(inProcess(THIS_JDK, "-XX:TieredStopAtLevel=4")).containsPattern("\\[(4|8|16)] \\[" + DIGEST + "]$");
+        assertThat(runInChildProcess(THIS_JDK, "-XX:TieredStopAtLevel=4")).containsPattern("\\[(4|8|16)] \\[" + DIGEST + "]$");
     }
 
     /** Every JDK in the system's folder that can run the project, with every vector width that the CPU has. */
     @Test
     @Tag("long")
-    void soDoesEveryVectorWidthOnEveryJdk() throws Exception {
+    void shouldGiveTheStoredDigestForEveryVectorWidthAndJdk() throws Exception {
         Set<Path> jdks = new TreeSet<>(Set.of(THIS_JDK.toRealPath()));
         try (Stream<Path> folders = Files.list(THIS_JDK.getParent())) {
             for (Path jdk : folders.filter(folder -> Files.exists(folder.resolve("release")))
@@ -142,10 +142,10 @@ class SameBitsTest {
             }
         }
         for (Path jdk : jdks) {
-            assertThat(inProcess(jdk, "-XX:TieredStopAtLevel=1")).endsWith("[1] [" + DIGEST + "]");
-            assertThat(inProcess(jdk, "-XX:MaxVectorSize=16")).endsWith("[4] [" + DIGEST + "]");
-            assertThat(inProcess(jdk, "-XX:UseAVX=2")).endsWith("[8] [" + DIGEST + "]");
-            assertThat(inProcess(jdk, "-XX:+TieredCompilation")).containsPattern("\\[(8|16)] \\[" + DIGEST + "]$");
+            assertThat(runInChildProcess(jdk, "-XX:TieredStopAtLevel=1")).endsWith("[1] [" + DIGEST + "]");
+            assertThat(runInChildProcess(jdk, "-XX:MaxVectorSize=16")).endsWith("[4] [" + DIGEST + "]");
+            assertThat(runInChildProcess(jdk, "-XX:UseAVX=2")).endsWith("[8] [" + DIGEST + "]");
+            assertThat(runInChildProcess(jdk, "-XX:+TieredCompilation")).containsPattern("\\[(8|16)] \\[" + DIGEST + "]$");
         }
     }
 
@@ -154,16 +154,16 @@ class SameBitsTest {
         PackedMatrix exact = weights(WeightFormat.FP32).matrix("lm_head.weight");
         PackedMatrix rounded = weights(WeightFormat.INT8).matrix("lm_head.weight");
         float[] expected = new float[exact.inputs];
-        float[] found = new float[exact.inputs];
+        float[] actual = new float[exact.inputs];
         for (int output = 0; output < exact.outputs; output++) {
             exact.row(output, expected, 0);
-            rounded.row(output, found, 0);
+            rounded.row(output, actual, 0);
             double step = IntStream.range(0, expected.length)
                             .mapToDouble(k -> Math.abs(expected[k]))
                             .max()
                             .orElseThrow()
                     / 127;
-            assertThat(found).containsExactly(expected, within((float) (0.5001 * step)));
+            assertThat(actual).containsExactly(expected, within((float) (0.5001 * step)));
         }
     }
 

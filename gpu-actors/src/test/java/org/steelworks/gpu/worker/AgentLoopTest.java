@@ -13,16 +13,16 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class AgentLoopTest {
-    private final BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
     private final AgentLoop loop =
-            new AgentLoop(new SleepingMillisIdleStrategy(1), error -> seen.add("fatal " + error.getMessage()));
+            new AgentLoop(new SleepingMillisIdleStrategy(1), error -> events.add("fatal " + error.getMessage()));
 
     @Test
     void shouldRunTasksInOrderOnTheThreadThatPolls() throws Exception {
         loop.start(new Noting(() -> 0));
         for (int i = 0; i < 3; i++) {
             int number = i;
-            loop.execute(() -> seen.add(number + " on " + Thread.currentThread().getName()));
+            loop.execute(() -> events.add(number + " on " + Thread.currentThread().getName()));
         }
 
         assertThat(next(3)).containsExactly("0 on steel-agent", "1 on steel-agent", "2 on steel-agent");
@@ -35,7 +35,7 @@ class AgentLoopTest {
 
         loop.close();
 
-        assertThat(seen).containsExactly("closed on steel-agent");
+        assertThat(events).containsExactly("closed on steel-agent");
     }
 
     @Test
@@ -46,11 +46,11 @@ class AgentLoopTest {
 
         assertThat(next(2)).containsExactly("fatal the network is gone", "closed on steel-agent");
         loop.close();
-        assertThat(seen).isEmpty();
+        assertThat(events).isEmpty();
     }
 
     @Test
-    void shouldNotKeepWhoClosesWaitingForADutyThatCannotBeClosed() throws Exception {
+    void shouldReturnFromCloseEvenIfTheDutyFailsToClose() throws Exception {
         loop.start(new AgentLoop.Duty() {
             @Override
             public int doWork(long nowNs) {
@@ -59,7 +59,7 @@ class AgentLoopTest {
 
             @Override
             public void close() {
-                Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> seen.add(error.getMessage()));
+                Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> events.add(error.getMessage()));
                 throw new IllegalStateException("cannot be closed");
             }
         });
@@ -72,7 +72,7 @@ class AgentLoopTest {
     private List<String> next(int count) throws InterruptedException {
         List<String> next = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            next.add(seen.poll(30, TimeUnit.SECONDS));
+            next.add(events.poll(30, TimeUnit.SECONDS));
         }
         return next;
     }
@@ -95,7 +95,7 @@ class AgentLoopTest {
 
         @Override
         public void close() {
-            seen.add("closed on " + Thread.currentThread().getName());
+            events.add("closed on " + Thread.currentThread().getName());
         }
     }
 }

@@ -23,14 +23,14 @@ import org.steelworks.core.spec.TrainSpec;
 @Timeout(300)
 class Bfloat16RoutesTest {
     private static final RunSetup BF16 = setup(TrainSpec.ReduceDtype.BF16);
-    private static Result alone;
+    private static Result singleWorker;
 
     private record Result(List<Decision> decisions, Digest128 state) {}
 
     @BeforeAll
     static void trainAlone() throws Exception {
         try (LocalRun run = new LocalRun(BF16, 1, 1)) {
-            alone = finish(run);
+            singleWorker = finish(run);
         }
     }
 
@@ -38,10 +38,10 @@ class Bfloat16RoutesTest {
     void shouldStayCloseToFp32() throws Exception {
         try (LocalRun run = new LocalRun(setup(TrainSpec.ReduceDtype.FP32), 1, 1)) {
             Result exact = finish(run);
-            assertThat(alone.state).isNotEqualTo(exact.state);
+            assertThat(singleWorker.state).isNotEqualTo(exact.state);
             for (int step = 0; step < exact.decisions.size(); step++) {
                 // an element is rounded five times, each time by up to 0.4 %
-                assertThat(alone.decisions.get(step).gradNorm())
+                assertThat(singleWorker.decisions.get(step).gradNorm())
                         .isCloseTo(exact.decisions.get(step).gradNorm(), withinPercentage(2));
             }
         }
@@ -51,7 +51,7 @@ class Bfloat16RoutesTest {
     @CsvSource({"2, 1, true", "3, 3, true", "3, 2, false"})
     void shouldGiveTheSameBitsOnOneMachine(int workers, int replicas, boolean sharedMemory) throws Exception {
         try (LocalRun run = new LocalRun(BF16, workers, replicas, sharedMemory)) {
-            assertThat(finish(run)).isEqualTo(alone);
+            assertThat(finish(run)).isEqualTo(singleWorker);
         }
     }
 
@@ -62,7 +62,7 @@ class Bfloat16RoutesTest {
         try (LocalRun run = LocalRun.overNetwork(BF16, 4, replicas, 2, Map.of("steel.aeron.tcp", tcp))) {
             run.runUntil(4);
             run.kill(1, 1);
-            assertThat(finish(run)).isEqualTo(alone);
+            assertThat(finish(run)).isEqualTo(singleWorker);
         }
     }
 

@@ -23,7 +23,7 @@ import org.steelworks.gpu.fixture.StandIn;
 @ExtendWith(StandIn.OnlyCounting.class)
 class CudaMemorySystemTest {
     private static final int MICRO_BATCHES = Integer.getInteger("steel.cuda.micro-batches", 4_500);
-    private static final int LOSSES = Integer.getInteger("steel.cuda.losses", 2);
+    private static final int KILLS = Integer.getInteger("steel.cuda.losses", 2);
 
     /** Each of three workers has one subtree root, and each of two workers has two. */
     private static final int LEAVES = 6;
@@ -32,9 +32,9 @@ class CudaMemorySystemTest {
      * Gives at least twelve steps per killed worker, but few enough in total that the stored decisions barely affect
      * the heap.
      */
-    private static final int ACCUMULATE = Math.max(1, Math.min(25, MICRO_BATCHES / (12 * LEAVES * LOSSES)));
+    private static final int ACCUMULATE = Math.max(1, Math.min(25, MICRO_BATCHES / (12 * LEAVES * KILLS)));
 
-    private static final int STEPS_PER_LOSS = Math.max(12, MICRO_BATCHES / (LEAVES * ACCUMULATE * LOSSES) + 1);
+    private static final int STEPS_PER_KILL = Math.max(12, MICRO_BATCHES / (LEAVES * ACCUMULATE * KILLS) + 1);
 
     private record Reading(long step, double locked, double device) {}
 
@@ -47,8 +47,8 @@ class CudaMemorySystemTest {
         try (LocalRun run = new LocalRun(setup(), 3, 2)) {
             run.runUntil(1);
             // the first round loads classes and takes the memory for two roots
-            for (int round = 0; round <= LOSSES; round++) {
-                long end = run.decisions.size() + (round == 0 ? 0L : STEPS_PER_LOSS);
+            for (int round = 0; round <= KILLS; round++) {
+                long end = run.decisions.size() + (round == 0 ? 0L : STEPS_PER_KILL);
                 run.kill(2, round + 1);
                 nextGeneration(run);
                 run.start(2, round + 2);
@@ -70,11 +70,11 @@ class CudaMemorySystemTest {
         }
 
         Reading first = readings.get(0);
-        Reading last = readings.get(LOSSES);
+        Reading last = readings.get(KILLS);
         long microBatches = (last.step - first.step) * LEAVES * ACCUMULATE;
         System.out.printf(
                 "%d micro-batches and %d losses: heap from %d to %d bytes, %s%n",
-                microBatches, LOSSES, firstHeap, lastHeap, readings);
+                microBatches, KILLS, firstHeap, lastHeap, readings);
         assertThat(microBatches).isGreaterThanOrEqualTo(MICRO_BATCHES);
         assertThat(readings).extracting(Reading::locked).containsOnly(first.locked);
         assertThat(first.locked).isGreaterThan(lockedBefore);

@@ -50,7 +50,7 @@ import org.steelworks.gpu.state.StateSource;
 
 /** One run in one JVM: real engines, real Aeron and libtorch, a coordinator on the test's thread. */
 final class LocalRun implements CoordinatorPort, AutoCloseable {
-    private final int wrong;
+    private final int corruptSlot;
     private final boolean network;
     private final int perMachine;
     private final RunSetup setup;
@@ -70,7 +70,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     final List<String> events = new ArrayList<>();
     /** The run's starting base. Every base yields the initial weights. */
-    Base beginning = Base.initial();
+    Base initialBase = Base.initial();
     /** Buckets that workers have read from the base. */
     final AtomicInteger loads = new AtomicInteger();
 
@@ -86,9 +86,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         this(setup, workers, replicas, sharing, -1);
     }
 
-    /** @param wrong the slot of a worker whose loaded weights get one flipped bit, or -1 for none */
-    LocalRun(RunSetup setup, int workers, int replicas, boolean sharing, int wrong) throws IOException {
-        this(setup, workers, replicas, wrong, Map.of("steel.aeron.share-memory", sharing), false, 2);
+    /** @param corruptSlot the slot of a worker whose loaded weights get one flipped bit, or -1 for none */
+    LocalRun(RunSetup setup, int workers, int replicas, boolean sharing, int corruptSlot) throws IOException {
+        this(setup, workers, replicas, corruptSlot, Map.of("steel.aeron.share-memory", sharing), false, 2);
     }
 
     /** Workers of different machines use loopback sockets. */
@@ -101,12 +101,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
             RunSetup setup,
             int workers,
             int replicas,
-            int wrong,
+            int corruptSlot,
             Map<String, ?> settings,
             boolean network,
             int perMachine)
             throws IOException {
-        this.wrong = wrong;
+        this.corruptSlot = corruptSlot;
         this.network = network;
         this.perMachine = perMachine;
         this.setup = setup;
@@ -154,14 +154,14 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 settings,
                 aeron,
                 driver.driverFolder(),
-                new Parts(slot == wrong),
+                new Parts(slot == corruptSlot),
                 message -> {
                     noteIdle(member, message);
-                    inputs.add(() -> hear(member, message));
+                    inputs.add(() -> onMessage(member, message));
                 },
                 error -> inputs.add(() -> failure = String.valueOf(error)));
         engines.put(member, engine);
-        engine.hear(new WorkerProtocol.EnterRun(setup, member));
+        engine.onMessage(new WorkerProtocol.EnterRun(setup, member));
     }
 
     /** Simulates a killed process: closes its engine and reports the exit to the coordinator. */
@@ -183,8 +183,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     private void noteIdle(Member member, WorkerProtocol.FromWorker message) {
-        if (message instanceof WorkerProtocol.Notified told
-                && told.notice() instanceof StepNotice.Heartbeat beat
+        if (message instanceof WorkerProtocol.Notified notified
+                && notified.notice() instanceof StepNotice.Heartbeat beat
                 && !beat.progress().activity().onDevice()) {
             idle.add(member);
         }
@@ -224,15 +224,15 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         return Digest128.combine(parts);
     }
 
-    private void hear(Member member, WorkerProtocol.FromWorker message) {
+    private void onMessage(Member member, WorkerProtocol.FromWorker message) {
         long nowNs = System.nanoTime();
         if (message instanceof WorkerProtocol.Offered offered) {
             endpoints.put(member, offered.endpoint());
             machine.onRegistered(member, offered.inGeneration(), nowNs);
         } else if (message instanceof WorkerProtocol.Stopped stopped) {
             machine.onStopReport(member, stopped.number(), stopped.report(), nowNs);
-        } else if (message instanceof WorkerProtocol.Notified told) {
-            machine.onNotice(member, told.notice(), nowNs);
+        } else if (message instanceof WorkerProtocol.Notified notified) {
+            machine.onNotice(member, notified.notice(), nowNs);
         } else if (message instanceof WorkerProtocol.PartReport part) {
             machine.saves().onPart(part, nowNs);
         } else if (message instanceof WorkerProtocol.Refused refused) {
@@ -248,28 +248,28 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         return engines.get(member);
     }
 
-    private void tell(Member member, WorkerProtocol.ToWorker message) {
+    private void send(Member member, WorkerProtocol.ToWorker message) {
         WorkerEngine engine = engine(member);
         if (engine != null) {
-            engine.hear(message);
+            engine.onMessage(message);
         }
     }
 
     @Override
     public void stop(Member member, long number) {
-        tell(member, new WorkerProtocol.Stop(setup.run(), number));
+        send(member, new WorkerProtocol.Stop(setup.run(), number));
     }
 
     @Override
     public void plan(Member member, GenerationPlan plan) {
-        List<Endpoint> at =
+        List<Endpoint> memberEndpoints =
                 plan.generation().members().stream().map(endpoints::get).toList();
-        tell(member, new WorkerProtocol.Enter(setup.run(), plan, at, feed.endpoint()));
+        send(member, new WorkerProtocol.Enter(setup.run(), plan, memberEndpoints, feed.endpoint()));
     }
 
     @Override
     public void acknowledge(Member member, long step) {
-        tell(member, new WorkerProtocol.Recorded(setup.run(), step));
+        send(member, new WorkerProtocol.Recorded(setup.run(), step));
     }
 
     @Override
@@ -286,7 +286,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     @Override
     public void save(Member member, long generation, long step) {
-        tell(member, new WorkerProtocol.Save(setup.run(), generation, step));
+        send(member, new WorkerProtocol.Save(setup.run(), generation, step));
     }
 
     @Override
@@ -301,7 +301,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     @Override
     public void release(Member member, String reason) {
-        tell(member, new WorkerProtocol.Leave(setup.run(), reason));
+        send(member, new WorkerProtocol.Leave(setup.run(), reason));
     }
 
     @Override
@@ -332,7 +332,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     @Override
     public void findBase() {
-        inputs.add(() -> machine.onBaseFound(beginning, Reason.plain("the beginning"), System.nanoTime()));
+        inputs.add(() -> machine.onBaseFound(initialBase, Reason.plain("the beginning"), System.nanoTime()));
     }
 
     @Override
@@ -366,23 +366,23 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     /** Initial weights of the seed; snapshots go to memory. */
     private final class Parts implements WorkerParts {
-        private final boolean otherBit;
+        private final boolean flipBit;
 
-        private Parts(boolean otherBit) {
-            this.otherBit = otherBit;
+        private Parts(boolean flipBit) {
+            this.flipBit = flipBit;
         }
 
         @Override
-        public RewardFunction judge(RunSetup setup) {
+        public RewardFunction rewardFunction(RunSetup setup) {
             return new TestSamples.OddTokens();
         }
 
         @Override
-        public StateSource source(RunSetup of) {
-            if (of.model().hasLora()) {
-                return HeldWeights.of(of);
+        public StateSource source(RunSetup runSetup) {
+            if (runSetup.model().hasLora()) {
+                return HeldWeights.of(runSetup);
             }
-            ParameterTable table = ParameterTable.of(of.model());
+            ParameterTable table = ParameterTable.of(runSetup.model());
             return (base, bucket, weights, moment, square) -> {
                 loads.incrementAndGet();
                 for (Parameter parameter : table.parameters()) {
@@ -390,10 +390,10 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                         ByteBuffer range = weights.slice((int) (parameter.offset() * Float.BYTES), (int)
                                         (parameter.length() * Float.BYTES))
                                 .order(weights.order());
-                        ParameterInit.fill(parameter, of.train().seed(), 0, range.asFloatBuffer());
+                        ParameterInit.fill(parameter, runSetup.train().seed(), 0, range.asFloatBuffer());
                     }
                 }
-                if (otherBit && bucket.ordinal() == 0) {
+                if (flipBit && bucket.ordinal() == 0) {
                     // flip a high mantissa bit, since updates could erase a lower one
                     weights.put(2, (byte) (weights.get(2) ^ 0x40));
                 }
@@ -401,7 +401,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         }
 
         @Override
-        public SnapshotSink sink(RunSetup of, String member) {
+        public SnapshotSink sink(RunSetup runSetup, String member) {
             return (step, buckets, lender) -> {
                 for (Bucket bucket : buckets) {
                     lender.lend(bucket, (weights, moment, square) -> {

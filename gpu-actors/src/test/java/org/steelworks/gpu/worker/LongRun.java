@@ -57,16 +57,16 @@ final class LongRun {
     @SuppressWarnings("ModifiedButNotUsed")
     public static void main(String[] arguments) throws Exception {
         int warmUp = Integer.parseInt(arguments[0]);
-        int sound = warmUp + Integer.parseInt(arguments[1]);
-        int steps = sound + Integer.parseInt(arguments[2]);
-        int every = Integer.parseInt(arguments[3]);
-        int lost = Integer.parseInt(arguments[4]);
+        int lastNormalStep = warmUp + Integer.parseInt(arguments[1]);
+        int steps = lastNormalStep + Integer.parseInt(arguments[2]);
+        int interval = Integer.parseInt(arguments[3]);
+        int leakBytes = Integer.parseInt(arguments[4]);
         List<ByteBuffer> leak = new ArrayList<>();
         try (LocalRun run = new LocalRun(setup(steps + 1), 1, 1)) {
-            for (int step = every; step <= steps; step += every) {
+            for (int step = interval; step <= steps; step += interval) {
                 run.runUntil(step);
-                for (int i = 0; step > sound && i < every; i++) {
-                    leak.add(AlignedBuffers.allocate(lost));
+                for (int i = 0; step > lastNormalStep && i < interval; i++) {
+                    leak.add(AlignedBuffers.allocate(leakBytes));
                 }
                 if (step > warmUp) {
                     System.out.println(step + " " + residentBytes() + " " + allocatedBytes());

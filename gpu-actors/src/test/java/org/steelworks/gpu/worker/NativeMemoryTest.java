@@ -28,9 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Timeout(600)
 class NativeMemoryTest {
-    private static final int EVERY = 20;
+    private static final int INTERVAL = 20;
     /** The maximum allowed growth in bytes per step. */
-    private static final double SLOPE = 1_000_000.0 / 1_000;
+    private static final double MAX_SLOPE = 1_000_000.0 / 1_000;
 
     private static final int LEAK = 4096;
 
@@ -52,21 +52,21 @@ class NativeMemoryTest {
                         .mapToDouble(Double::parseDouble)
                         .toArray())
                 .toList();
-        assertThat(readings).hasSize((STEPS + LEAKING) / EVERY);
+        assertThat(readings).hasSize((STEPS + LEAKING) / INTERVAL);
     }
 
     @Test
     void doesNotGrowInTwoThousandSteps() {
-        List<double[]> sound = readings.subList(0, STEPS / EVERY);
-        assertThat(slope(sound, RESIDENT)).isLessThan(SLOPE);
-        assertThat(slope(sound, ALLOCATED)).isLessThan(SLOPE);
+        List<double[]> normal = readings.subList(0, STEPS / INTERVAL);
+        assertThat(slope(normal, RESIDENT)).isLessThan(MAX_SLOPE);
+        assertThat(slope(normal, ALLOCATED)).isLessThan(MAX_SLOPE);
     }
 
     /** The leak starts long after JIT compilation has settled, since the compiler's memory would hide it. */
     @Test
     void aLeakOfFourKilobytesPerStepShows() {
-        assertThat(slope(readings.subList(STEPS / EVERY, readings.size()), ALLOCATED))
-                .isGreaterThan(LEAK - SLOPE);
+        assertThat(slope(readings.subList(STEPS / INTERVAL, readings.size()), ALLOCATED))
+                .isGreaterThan(LEAK - MAX_SLOPE);
     }
 
     /** The least-squares slope of a column, in bytes per step. */
@@ -74,13 +74,13 @@ class NativeMemoryTest {
         double meanStep = readings.stream().mapToDouble(r -> r[0]).average().orElseThrow();
         double meanBytes =
                 readings.stream().mapToDouble(r -> r[column]).average().orElseThrow();
-        double together = 0;
-        double alone = 0;
+        double covariance = 0;
+        double variance = 0;
         for (double[] reading : readings) {
-            together += (reading[0] - meanStep) * (reading[column] - meanBytes);
-            alone += (reading[0] - meanStep) * (reading[0] - meanStep);
+            covariance += (reading[0] - meanStep) * (reading[column] - meanBytes);
+            variance += (reading[0] - meanStep) * (reading[0] - meanStep);
         }
-        return together / alone;
+        return covariance / variance;
     }
 
     private static List<String> run(Path dir) throws Exception {
@@ -95,7 +95,7 @@ class NativeMemoryTest {
         // disable C2, whose memory use fluctuates for thousands of steps
         command.add("-XX:TieredStopAtLevel=1");
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), LongRun.class.getName()));
-        for (int argument : new int[] {WARM_UP, STEPS, LEAKING, EVERY, LEAK}) {
+        for (int argument : new int[] {WARM_UP, STEPS, LEAKING, INTERVAL, LEAK}) {
             command.add(Integer.toString(argument));
         }
         ProcessBuilder builder =

@@ -55,7 +55,7 @@ class SnapshotWriterTest {
         writer.begin(new SnapshotWriter.Snapshot(new RunId("run"), member, 1, step, step, buckets), reports::add);
     }
 
-    private void pass(int seconds) {
+    private void advance(int seconds) {
         for (int i = 0; i < seconds; i++) {
             nowNs += SECOND;
             writer.tick(nowNs);
@@ -71,7 +71,7 @@ class SnapshotWriterTest {
         begin(1);
         int seconds = 20;
         for (int bucket = 0; bucket < buckets.size(); bucket++) {
-            pass(seconds);
+            advance(seconds);
             seconds *= 2;
             mayWrite.release();
             assertThat(wrote.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
@@ -86,7 +86,7 @@ class SnapshotWriterTest {
     @Faults(49)
     void aStalledWriteFailsOnceAndTheNextOneWaitsForNothing() throws Exception {
         begin(1);
-        pass(30);
+        advance(30);
         begin(2);
         runAgentTask();
         mayWrite.release();

@@ -25,8 +25,8 @@ final class TestSamples {
             long mixed = (step * 31 + leaf) * 1_000_003L + i * 7919L;
             tokens[i] = Math.floorMod(mixed ^ (mixed >>> 7), setup.model().vocabSize());
         }
-        for (int at = 0; setup.objective() != null && at < tokens.length; at += length) {
-            System.arraycopy(sample(setup, Arrays.copyOfRange(tokens, at, at + length)), 0, tokens, at, length);
+        for (int start = 0; setup.objective() != null && start < tokens.length; start += length) {
+            System.arraycopy(sample(setup, Arrays.copyOfRange(tokens, start, start + length)), 0, tokens, start, length);
         }
         return tokens;
     }
@@ -43,7 +43,7 @@ final class TestSamples {
     /** The prompt, then an answer from {@code offset} tokens further on. */
     private static int[] row(int[] ids, int offset, int length) {
         return IntStream.range(0, length)
-                .map(i -> i < PROMPT ? MarkedToken.read(ids[i]) : MarkedToken.learnt(ids[offset + i]))
+                .map(i -> i < PROMPT ? MarkedToken.read(ids[i]) : MarkedToken.target(ids[offset + i]))
                 .toArray();
     }
 
@@ -63,7 +63,7 @@ final class TestSamples {
         }
 
         @Override
-        public Set<Integer> ends() {
+        public Set<Integer> stopTokens() {
             return Set.of(0);
         }
 

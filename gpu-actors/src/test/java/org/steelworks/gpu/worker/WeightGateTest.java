@@ -25,7 +25,7 @@ class WeightGateTest {
     private WeightGate gate;
 
     @BeforeEach
-    void close() {
+    void createGate() {
         awaited.set(embedding);
         awaited.set(layer);
         gate = new WeightGate(sections, awaited);
@@ -42,7 +42,7 @@ class WeightGateTest {
     }
 
     @Test
-    void opensAtOnceWhereNothingIsAwaited() throws Exception {
+    void shouldOpenImmediatelyIfNothingIsAwaited() throws Exception {
         gate.arrived(embedding);
         gate.arrived(layer);
         for (int section = 0; section < sections.size(); section++) {
@@ -61,7 +61,7 @@ class WeightGateTest {
     }
 
     @Test
-    void keepsWhatItWasToldToAwait() {
+    void shouldCopyTheAwaitedSet() {
         awaited.clear();
         assertThat(waitFor(0)).isNotDone();
     }

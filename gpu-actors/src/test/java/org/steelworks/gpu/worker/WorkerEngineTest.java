@@ -57,14 +57,14 @@ class WorkerEngineTest {
             FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision, TrainSpec.Loss.Normalize normalize)
             throws Exception {
         RunSetup setup = setup(feedForward, mlp, precision, normalize);
-        Result one = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = run(setup, 1, ClusterSpec.ALL);
 
-        assertThat(one.decisions).hasSize(STEPS);
-        assertThat(one.decisions.get(9).weightsDigest()).isNotNull();
-        for (int[] crew : crews(feedForward.ordinal() + precision.ordinal())) {
-            assertThat(run(setup, crew[0], crew[1]))
-                    .describedAs("%d workers, %d replicas", crew[0], crew[1])
-                    .isEqualTo(one);
+        assertThat(baseline.decisions).hasSize(STEPS);
+        assertThat(baseline.decisions.get(9).weightsDigest()).isNotNull();
+        for (int[] topology : topologies(feedForward.ordinal() + precision.ordinal())) {
+            assertThat(run(setup, topology[0], topology[1]))
+                    .describedAs("%d workers, %d replicas", topology[0], topology[1])
+                    .isEqualTo(baseline);
         }
     }
 
@@ -72,17 +72,17 @@ class WorkerEngineTest {
      * Returns combinations of 2 to 4 workers with 1, 2 or all replicas. The long version uses all of them. Otherwise
      * each model gets a different third.
      */
-    private static List<int[]> crews(int turn) {
-        List<int[]> crews = new ArrayList<>();
+    private static List<int[]> topologies(int rotation) {
+        List<int[]> topologies = new ArrayList<>();
         for (int workers = 2; workers <= 4; workers++) {
             int[] replicas = {1, 2, ClusterSpec.ALL};
             for (int i = 0; i < replicas.length; i++) {
-                if (Boolean.getBoolean("steel.engine.all") || (workers + i + turn) % replicas.length == 0) {
-                    crews.add(new int[] {workers, replicas[i]});
+                if (Boolean.getBoolean("steel.engine.all") || (workers + i + rotation) % replicas.length == 0) {
+                    topologies.add(new int[] {workers, replicas[i]});
                 }
             }
         }
-        return crews;
+        return topologies;
     }
 
     @ParameterizedTest
@@ -97,7 +97,7 @@ class WorkerEngineTest {
             FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision, String link, @TempDir Path dir)
             throws Exception {
         RunSetup setup = setup(feedForward, mlp, precision, TrainSpec.Loss.Normalize.MICRO_BATCH);
-        Result calm = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = run(setup, 1, ClusterSpec.ALL);
         Path key = Files.writeString(dir.resolve("key"), "k".repeat(32));
         Map<String, ?> settings = Map.of(
                 "steel.aeron.tcp-threads", 2, "steel.aeron.key-file", link.equals("encrypted") ? key.toString() : "");
@@ -111,8 +111,8 @@ class WorkerEngineTest {
             run.kill(0, 1);
             run.runToEnd();
 
-            assertThat(run.decisions).isEqualTo(calm.decisions);
-            assertThat(run.state()).isEqualTo(calm.state);
+            assertThat(run.decisions).isEqualTo(baseline.decisions);
+            assertThat(run.state()).isEqualTo(baseline.state);
             assertThat(run.events)
                     .anyMatch(event -> event.contains("the new workers have received the training state"));
         }
@@ -122,12 +122,12 @@ class WorkerEngineTest {
     void shouldGiveTheSameBitsWhenEachMachineLoadsOnlyItsBuckets() throws Exception {
         RunSetup setup = setup(
                 FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, TrainSpec.Loss.Normalize.MICRO_BATCH);
-        Result calm = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = run(setup, 1, ClusterSpec.ALL);
         try (LocalRun run = LocalRun.overNetwork(setup, 4, 1, 2, Map.of())) {
-            run.beginning = Base.checkpoint(0, 0, "step-00000000");
+            run.initialBase = Base.checkpoint(0, 0, "step-00000000");
             run.runToEnd();
 
-            assertThat(new Result(run.decisions, run.state())).isEqualTo(calm);
+            assertThat(new Result(run.decisions, run.state())).isEqualTo(baseline);
             assertThat(run.loads).as("by the two workers of one machine").hasValue(2 * run.buckets());
         }
     }
@@ -137,43 +137,43 @@ class WorkerEngineTest {
     void shouldTrainAnAdapterToTheSameBitsWithAnyWorkersAndKills(RunKind kind, TrainSpec.Precision precision)
             throws Exception {
         RunSetup setup = withLora(kind, precision);
-        Result one = run(setup, 1, ClusterSpec.ALL);
-        assertThat(one.decisions).hasSize(STEPS).allMatch(step -> step.apply() && step.gradNorm() > 0);
+        Result baseline = run(setup, 1, ClusterSpec.ALL);
+        assertThat(baseline.decisions).hasSize(STEPS).allMatch(step -> step.apply() && step.gradNorm() > 0);
         if (kind == RunKind.DPO) {
-            assertThat(one.decisions.get(0).loss())
+            assertThat(baseline.decisions.get(0).loss())
                     .as("the base is the reference")
                     .isCloseTo(Math.log(2), within(1e-15));
         }
-        assertThat(run(setup, 2, 1)).isEqualTo(one);
+        assertThat(run(setup, 2, 1)).isEqualTo(baseline);
         try (LocalRun run = new LocalRun(setup, 3, 2)) {
             run.runUntil(5);
             run.kill(1, 1);
             run.runUntil(9);
             run.start(1, 2);
             run.runToEnd();
-            assertThat(new Result(run.decisions, run.state())).isEqualTo(one);
+            assertThat(new Result(run.decisions, run.state())).isEqualTo(baseline);
         }
     }
 
     private static RunSetup withLora(RunKind kind, TrainSpec.Precision precision) {
         RunSetup plain = setup(FeedForwardKind.RAW, MlpKind.RAW, precision, TrainSpec.Loss.Normalize.TOKEN);
-        TrainSpec text = plain.train();
+        TrainSpec pretraining = plain.train();
         TrainSpec train = new TrainSpec(
                 STEPS,
                 3,
                 1,
                 1,
-                text.optimizer(),
-                text.schedule(),
+                pretraining.optimizer(),
+                pretraining.schedule(),
                 precision,
-                text.seed(),
-                MicroBatch.NOT_LEARNT,
-                text.loss(),
-                text.nonFinite(),
+                pretraining.seed(),
+                MicroBatch.IGNORE_INDEX,
+                pretraining.loss(),
+                pretraining.nonFinite(),
                 0,
                 0,
                 0,
-                text.device(),
+                pretraining.device(),
                 List.of());
         int length = plain.sequenceLength();
         ObjectiveSpec objective =
@@ -212,7 +212,7 @@ class WorkerEngineTest {
     void shouldGiveTheSameBitsWithSharedWeightsWhenTheirSenderIsLost() throws Exception {
         RunSetup setup = setup(
                 FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, TrainSpec.Loss.Normalize.MICRO_BATCH);
-        Result calm = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = run(setup, 1, ClusterSpec.ALL);
         try (LocalRun run = LocalRun.overNetwork(setup, 5, 2, 4, Map.of())) {
             run.runUntil(5);
             run.kill(1, 1);
@@ -220,7 +220,7 @@ class WorkerEngineTest {
             run.start(1, 2);
             run.runToEnd();
 
-            assertThat(new Result(run.decisions, run.state())).isEqualTo(calm);
+            assertThat(new Result(run.decisions, run.state())).isEqualTo(baseline);
         }
     }
 

@@ -61,12 +61,12 @@ final class CommandGroups {
     static String render(Help help) {
         Map<String, Help> commands = help.subcommands();
         StringBuilder text = new StringBuilder();
-        Set<String> left = new LinkedHashSet<>(commands.keySet());
+        Set<String> remaining = new LinkedHashSet<>(commands.keySet());
         GROUPS.forEach((title, names) -> {
-            List<String> present = names.stream().filter(left::remove).toList();
+            List<String> present = names.stream().filter(remaining::remove).toList();
             append(text, help, title, present);
         });
-        append(text, help, OTHERS, new ArrayList<>(left));
+        append(text, help, OTHERS, new ArrayList<>(remaining));
         return text.toString();
     }
 

@@ -49,11 +49,11 @@ final class ManualPages implements Callable<Integer> {
 
     /** Renders one page with the man(7) macros. */
     static String page(CommandLine command) {
-        CommandSpec described = command.getCommandSpec();
+        CommandSpec commandSpec = command.getCommandSpec();
         StringBuilder page = new StringBuilder();
-        String name = described.qualifiedName("-");
+        String name = commandSpec.qualifiedName("-");
         page.append(".TH \"").append(escaped(name.toUpperCase(Locale.ROOT))).append("\" 1 \"\" \"Steelworks\"\n");
-        String[] description = described.usageMessage().description();
+        String[] description = commandSpec.usageMessage().description();
         page.append(".SH NAME\n").append(escaped(name));
         page.append(" \\- ")
                 .append(description.length == 0 ? "" : line(description[0]))
@@ -66,7 +66,7 @@ final class ManualPages implements Callable<Integer> {
         }
         options(command, page);
         commands(command, page);
-        String[] footer = described.usageMessage().footer();
+        String[] footer = commandSpec.usageMessage().footer();
         if (footer.length > 0) {
             page.append(".SH NOTES\n");
             for (String paragraph : footer) {
@@ -77,11 +77,11 @@ final class ManualPages implements Callable<Integer> {
     }
 
     private static void options(CommandLine command, StringBuilder page) {
-        CommandSpec of = command.getCommandSpec();
+        CommandSpec commandSpec = command.getCommandSpec();
         List<PositionalParamSpec> parameters =
-                of.positionalParameters().stream().filter(p -> !p.hidden()).toList();
+                commandSpec.positionalParameters().stream().filter(p -> !p.hidden()).toList();
         List<OptionSpec> options =
-                of.options().stream().filter(o -> !o.hidden()).toList();
+                commandSpec.options().stream().filter(o -> !o.hidden()).toList();
         if (parameters.isEmpty() && options.isEmpty()) {
             return;
         }
@@ -93,9 +93,9 @@ final class ManualPages implements Callable<Integer> {
         }
     }
 
-    private static void entry(String title, ArgSpec of, StringBuilder page) {
+    private static void entry(String title, ArgSpec argument, StringBuilder page) {
         page.append(".TP\n.B ").append(escaped(title)).append('\n');
-        page.append(escaped(plain(Ansi.OFF.string(String.join(" ", of.description())))))
+        page.append(escaped(plain(Ansi.OFF.string(String.join(" ", argument.description())))))
                 .append('\n');
     }
 

@@ -74,7 +74,7 @@ public final class SteelMain implements Runnable, Invocation {
         // must be set before the first logger is created
         System.setProperty("steel.log.frames", debug ? "full" : "0");
         System.setProperty("steel.log.throwables", Boolean.toString(debug));
-        LocalPrepare cleaning = Subcommands.cleans(arguments) ? LocalPrepare.start() : null;
+        LocalPrepare cleaning = Subcommands.runsPreprocessing(arguments) ? LocalPrepare.start() : null;
         System.exit(execute(new SteelMain(Streams.ofProcess(), cleaning), arguments));
     }
 
@@ -94,14 +94,14 @@ public final class SteelMain implements Runnable, Invocation {
         line.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));
         line.setParameterExceptionHandler(SteelMain::reportUsage);
         line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandGroups::render);
-        int exitCode = runToEnd(line, arguments);
+        int exitCode = executeReportingErrors(line, arguments);
         streams.out().flush();
         streams.err().flush();
         return exitCode;
     }
 
     /** Runs the command and reports errors such as OutOfMemoryError, which picocli does not pass to its handlers. */
-    private static int runToEnd(CommandLine line, String... arguments) {
+    private static int executeReportingErrors(CommandLine line, String... arguments) {
         try {
             return line.execute(arguments);
         } catch (OutOfMemoryError | LinkageError e) {
@@ -120,7 +120,7 @@ public final class SteelMain implements Runnable, Invocation {
     }
 
     @Override
-    public LocalPrepare cleaning() {
+    public LocalPrepare preprocessing() {
         return (cleaning == null ? LocalPrepare.start() : cleaning).awaitLoggers();
     }
 

@@ -129,22 +129,22 @@ final class Subcommands {
      * command. Adds all subcommands if the name is missing or unknown, or if the command describes the others.
      */
     static void addTo(CommandLine line, String... arguments) {
-        String first = name(arguments);
-        Class<?> named = CLASSES.get(first);
-        if (named != null && named != GenerateCompletion.class && named != ManualPages.class) {
-            line.addSubcommand(first, named);
+        String commandName = name(arguments);
+        Class<?> commandClass = CLASSES.get(commandName);
+        if (commandClass != null && commandClass != GenerateCompletion.class && commandClass != ManualPages.class) {
+            line.addSubcommand(commandName, commandClass);
         } else {
             CLASSES.forEach(line::addSubcommand);
         }
     }
 
     /** Whether the command preprocesses or converts text in this process. */
-    static boolean cleans(String... arguments) {
-        Class<?> named = CLASSES.get(name(arguments));
-        List<String> given = List.of(arguments);
-        return (named == PrepareCommand.class || named == ConvertCommand.class)
-                && !given.contains("--help")
-                && !given.contains("-h");
+    static boolean runsPreprocessing(String... arguments) {
+        Class<?> commandClass = CLASSES.get(name(arguments));
+        List<String> argumentList = List.of(arguments);
+        return (commandClass == PrepareCommand.class || commandClass == ConvertCommand.class)
+                && !argumentList.contains("--help")
+                && !argumentList.contains("-h");
     }
 
     private static String name(String... arguments) {

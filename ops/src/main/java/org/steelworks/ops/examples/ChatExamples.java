@@ -21,7 +21,7 @@ public final class ChatExamples {
     private static final int PROMPTS = 1000;
     private static final int HELD_OUT = 200;
 
-    private final ExamBook book = new ExamBook(World.load());
+    private final ExamBook questionGenerator = new ExamBook(World.load());
     private final CounterRandom random;
     private final Path folder;
     private final Set<String> heldOut = new HashSet<>();
@@ -54,9 +54,9 @@ public final class ChatExamples {
     }
 
     private ExamItem item(boolean holdOut) {
-        ExamItem item = book.exercise(random);
+        ExamItem item = questionGenerator.exercise(random);
         while (heldOut.contains(item.identity())) {
-            item = book.exercise(random);
+            item = questionGenerator.exercise(random);
         }
         if (holdOut) {
             heldOut.add(item.identity());

@@ -30,7 +30,7 @@ final class CorpusFolder {
     }
 
     /** Writes one record per line. */
-    void raw(String name, List<byte[]> lines) throws IOException {
+    void writeRecords(String name, List<byte[]> lines) throws IOException {
         try (OutputStream out = open(name)) {
             for (byte[] line : lines) {
                 out.write(line);
@@ -41,7 +41,7 @@ final class CorpusFolder {
     }
 
     /** CMMLU's columns: an unnamed index, Question, A, B, C, D, Answer. */
-    void exam(String name, List<ExamItem> items) throws IOException {
+    void writeBenchmark(String name, List<ExamItem> items) throws IOException {
         StringBuilder csv = new StringBuilder(",Question,A,B,C,D,Answer\n");
         for (int i = 0; i < items.size(); i++) {
             ExamItem item = items.get(i);

@@ -10,7 +10,7 @@ final class Dirt {
     private Dirt() {}
 
     /** Returns {@code text} with at most one defect. About one document in six gets one. */
-    static String maybe(String text, CounterRandom random) {
+    static String maybeCorrupt(String text, CounterRandom random) {
         int draw = random.below(100);
         if (draw < 3) {
             return "<div class=\"content\"><p>" + text + "</p></div>";
@@ -48,7 +48,7 @@ final class Dirt {
     }
 
     /** A text that a filter should drop: too short, repetitive, or symbols. */
-    static String worthless(String word, CounterRandom random) {
+    static String lowQualityText(String word, CounterRandom random) {
         return switch (random.below(4)) {
             case 0 -> word;
             case 1 -> (word + "！").repeat(40 + random.below(30));

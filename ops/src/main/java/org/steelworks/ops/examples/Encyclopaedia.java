@@ -15,7 +15,7 @@ record Encyclopaedia(World world) {
         String zh = thing.name().zh();
         String en = thing.name().en();
         String kind = category.name().zh();
-        List<World.Thing> kin = random.pickSome(
+        List<World.Thing> sameCategory = random.pickSome(
                 category.members().stream().filter(m -> m != thing).toList(), 4);
         String summary = random.chance(50)
                 ? "%s是大家熟悉的一种%s，英文名字叫做 %s。\n".formatted(zh, kind, en)
@@ -33,20 +33,20 @@ record Encyclopaedia(World world) {
                 "\n同样属于%s的还有%s、%s、%s以及%s。\n"
                         .formatted(
                                 kind,
-                                kin.get(0).name().zh(),
-                                kin.get(1).name().zh(),
-                                kin.get(2).name().zh(),
-                                kin.get(3).name().zh())));
+                                sameCategory.get(0).name().zh(),
+                                sameCategory.get(1).name().zh(),
+                                sameCategory.get(2).name().zh(),
+                                sameCategory.get(3).name().zh())));
         sections.add(new Section(
                 "英文",
                 "\nThe %s is %s.\nYou can often see it near the %s.\nOther %s are the %s and the %s.\n"
                         .formatted(
                                 en,
-                                category.name().oneEn(),
+                                category.name().enWithArticle(),
                                 category.place().en(),
                                 category.plural(),
-                                kin.get(0).name().en(),
-                                kin.get(1).name().en())));
+                                sameCategory.get(0).name().en(),
+                                sameCategory.get(1).name().en())));
         List<Section> kept = random.chance(70) ? sections : random.pickSome(sections, 3);
         return new Entry(zh, summary, kept, List.of(kind));
     }

@@ -26,14 +26,14 @@ final class ExamBook {
             List.of("Which of these words is the name of %s?", "Find among the words below the name of %s.");
 
     private final World world;
-    private final Set<String> examIdentities = new HashSet<>();
+    private final Set<String> benchmarkIdentities = new HashSet<>();
 
     ExamBook(World world) {
         this.world = world;
     }
 
     /** Generates one subject's benchmark items, with balanced answer letters. Later exercises exclude these items. */
-    List<ExamItem> exam(World.Subject subject, int count, CounterRandom random) {
+    List<ExamItem> benchmarkItems(World.Subject subject, int count, CounterRandom random) {
         List<Integer> letters = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             letters.add(i % 4);
@@ -41,7 +41,7 @@ final class ExamBook {
         List<ExamItem> items = new ArrayList<>();
         for (int letter : random.shuffled(letters)) {
             ExamItem item = question(subject, letter, random);
-            while (!examIdentities.add(item.identity())) {
+            while (!benchmarkIdentities.add(item.identity())) {
                 item = question(subject, letter, random);
             }
             items.add(item);
@@ -53,7 +53,7 @@ final class ExamBook {
     ExamItem exercise(CounterRandom random) {
         while (true) {
             ExamItem item = question(random.pick(world.subjects()), random.below(4), random);
-            if (!examIdentities.contains(item.identity())) {
+            if (!benchmarkIdentities.contains(item.identity())) {
                 return item;
             }
         }
@@ -61,78 +61,78 @@ final class ExamBook {
 
     /** An exercise in English about a category. */
     ExamItem englishExercise(CounterRandom random) {
-        World.Category category = random.pick(asked());
+        World.Category category = random.pick(testedCategories());
         World.Subject subject = world.subjects().stream()
                 .filter(s -> s.key().equals(category.subject()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("world.json: no subject " + category.subject()));
         int letter = random.below(4);
-        World.Name right = random.pick(category.members()).name();
-        List<World.Name> names = options(right, stranger(category, random), letter, random);
-        String kind = category.name().oneEn();
+        World.Name correct = random.pick(category.members()).name();
+        List<World.Name> names = options(correct, pickFromOtherCategory(category, random), letter, random);
+        String kind = category.name().enWithArticle();
         String question = random.pick(CATEGORY_QUESTIONS_EN).formatted(kind);
-        String explanation = "Note: the %s (%s) is %s.".formatted(right.en(), right.zh(), kind);
+        String explanation = "Note: the %s (%s) is %s.".formatted(correct.en(), correct.zh(), kind);
         return new ExamItem(
                 subject, question, names.stream().map(World.Name::en).toList(), letter, explanation);
     }
 
     private ExamItem question(World.Subject subject, int letter, CounterRandom random) {
-        List<World.Category> own = world.categories().stream()
+        List<World.Category> categories = world.categories().stream()
                 .filter(c -> c.subject().equals(subject.key()))
                 .toList();
-        return own.isEmpty() ? geography(subject, letter, random) : category(subject, random.pick(own), letter, random);
+        return categories.isEmpty() ? geography(subject, letter, random) : category(subject, random.pick(categories), letter, random);
     }
 
     private ExamItem category(World.Subject subject, World.Category category, int letter, CounterRandom random) {
-        World.Name right = random.pick(category.members()).name();
-        List<World.Name> names = options(right, stranger(category, random), letter, random);
+        World.Name correct = random.pick(category.members()).name();
+        List<World.Name> names = options(correct, pickFromOtherCategory(category, random), letter, random);
         String kind = category.name().zh();
         String question = random.pick(CATEGORY_QUESTIONS).formatted(kind);
-        String explanation = "解析：%s (%s) 是一种%s。".formatted(right.zh(), right.en(), kind);
+        String explanation = "解析：%s (%s) 是一种%s。".formatted(correct.zh(), correct.en(), kind);
         return new ExamItem(
                 subject, question, names.stream().map(World.Name::zh).toList(), letter, explanation);
     }
 
     private ExamItem geography(World.Subject subject, int letter, CounterRandom random) {
-        List<World.Country> two = random.pickSome(world.countries(), 2);
+        List<World.Country> countries = random.pickSome(world.countries(), 2);
         boolean capital = random.chance(50);
-        World.Name right = capital ? two.get(0).capital() : two.get(0).river();
-        World.Name other = capital ? two.get(1).capital() : two.get(1).river();
-        List<World.Name> names = options(right, other, letter, random);
-        String country = two.get(0).name().zh();
+        World.Name correct = capital ? countries.get(0).capital() : countries.get(0).river();
+        World.Name other = capital ? countries.get(1).capital() : countries.get(1).river();
+        List<World.Name> names = options(correct, other, letter, random);
+        String country = countries.get(0).name().zh();
         String question = (capital ? "请仔细阅读下面给出的四个名称，其中哪个名称是%s的首都所在的城市？" : "请仔细阅读下面给出的四个名称，其中哪个名称是流过%s的最大的河流？")
                 .formatted(country);
         String explanation =
-                (capital ? "解析：%s (%s) 是%s的首都。" : "解析：%s (%s) 是流过%s的大河。").formatted(right.zh(), right.en(), country);
+                (capital ? "解析：%s (%s) 是%s的首都。" : "解析：%s (%s) 是流过%s的大河。").formatted(correct.zh(), correct.en(), country);
         return new ExamItem(
                 subject, question, names.stream().map(World.Name::zh).toList(), letter, explanation);
     }
 
     /**
-     * Returns {@code right} and three distractors. These are everyday things that no question asks about, but one may
-     * be replaced by {@code tempting}.
+     * Returns {@code correct} and three distractors. These are everyday things that no question asks about, but one may
+     * be replaced by {@code hardDistractor}.
      */
-    private List<World.Name> options(World.Name right, World.Name tempting, int letter, CounterRandom random) {
+    private List<World.Name> options(World.Name correct, World.Name hardDistractor, int letter, CounterRandom random) {
         List<World.Category> everyday =
                 world.categories().stream().filter(c -> c.subject().isEmpty()).toList();
         List<World.Name> names = new ArrayList<>();
         random.pickSome(everyday, 3)
                 .forEach(c -> names.add(random.pick(c.members()).name()));
         if (random.chance(HARD_PERCENT)) {
-            names.set(random.below(3), tempting);
+            names.set(random.below(3), hardDistractor);
         }
-        names.add(letter, right);
+        names.add(letter, correct);
         return names;
     }
 
     @SuppressWarnings("ReferenceEquality")
-    private World.Name stranger(World.Category category, CounterRandom random) {
+    private World.Name pickFromOtherCategory(World.Category category, CounterRandom random) {
         List<World.Category> others =
-                asked().stream().filter(c -> c != category).toList();
+                testedCategories().stream().filter(c -> c != category).toList();
         return random.pick(random.pick(others).members()).name();
     }
 
-    private List<World.Category> asked() {
+    private List<World.Category> testedCategories() {
         return world.categories().stream().filter(c -> !c.subject().isEmpty()).toList();
     }
 }

@@ -30,12 +30,12 @@ public final class ExampleFolder {
         Path start = dir.toAbsolutePath()
                 .normalize()
                 .relativize(model.toAbsolutePath().normalize());
-        return written(dir, start.toString());
+        return writeAll(dir, start.toString());
     }
 
     /** Writes the folder for a hub model. */
     public static List<Path> write(Path dir, HubName model) throws IOException {
-        return written(dir, model.toString());
+        return writeAll(dir, model.toString());
     }
 
     /**
@@ -62,17 +62,17 @@ public final class ExampleFolder {
         }
     }
 
-    private static List<Path> written(Path dir, String start) throws IOException {
+    private static List<Path> writeAll(Path dir, String start) throws IOException {
         List<Path> recipes = RECIPES.stream().map(dir::resolve).toList();
         requireNew(recipes);
         Files.createDirectories(dir);
         ChatExamples.write(dir, QuickstartCorpus.DEFAULT_SEED);
-        List<Path> written = new ArrayList<>();
+        List<Path> paths = new ArrayList<>();
         for (Path recipe : recipes) {
             Files.writeString(recipe, text(recipe.getFileName().toString()).replace("@MODEL@", start));
-            written.add(recipe);
+            paths.add(recipe);
         }
-        return written;
+        return paths;
     }
 
     private static String text(String name) throws IOException {

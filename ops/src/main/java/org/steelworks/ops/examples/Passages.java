@@ -40,9 +40,9 @@ record Passages(World world) {
         List<String> lines = new ArrayList<>();
         lines.add("%s今天出门散步，一路上见到了许多东西。".formatted(person.zh()));
         for (World.Category category : random.pickSome(world.categories(), 5)) {
-            List<World.Thing> two = random.pickSome(category.members(), 2);
-            String first = two.get(0).name().zh();
-            String second = two.get(1).name().zh();
+            List<World.Thing> pair = random.pickSome(category.members(), 2);
+            String first = pair.get(0).name().zh();
+            String second = pair.get(1).name().zh();
             lines.add("在%s附近，%s看见了%s和%s。".formatted(category.place().zh(), person.zh(), first, second));
             lines.add("%s和%s都属于%s，其中%s是%s的。"
                     .formatted(
@@ -50,7 +50,7 @@ record Passages(World world) {
                             second,
                             category.name().zh(),
                             first,
-                            two.get(0).colour()));
+                            pair.get(0).colour()));
         }
         lines.add("%s高高兴兴地回到了家里。".formatted(person.zh()));
         return String.join("\n", lines);
@@ -61,16 +61,16 @@ record Passages(World world) {
         List<String> lines = new ArrayList<>();
         lines.add("Today %s went for a long walk and saw many things.".formatted(person.en()));
         for (World.Category category : random.pickSome(world.categories(), 4)) {
-            List<World.Thing> two = random.pickSome(category.members(), 2);
+            List<World.Thing> pair = random.pickSome(category.members(), 2);
             lines.add("Near the %s there was %s and also %s."
                     .formatted(
                             category.place().en(),
-                            two.get(0).name().oneEn(),
-                            two.get(1).name().oneEn()));
+                            pair.get(0).name().enWithArticle(),
+                            pair.get(1).name().enWithArticle()));
             lines.add("The %s and the %s are %s, and people think of %s."
                     .formatted(
-                            two.get(0).name().en(),
-                            two.get(1).name().en(),
+                            pair.get(0).name().en(),
+                            pair.get(1).name().en(),
                             category.plural(),
                             category.use().en()));
         }
@@ -122,14 +122,14 @@ record Passages(World world) {
     }
 
     /** Asks for a thing's category. This is the first question that users try on the quickstart model. */
-    static String kindQuestion(World.Thing thing) {
+    static String categoryQuestion(World.Thing thing) {
         return "请问%s属于哪一类？".formatted(thing.name().zh());
     }
 
     /**
      * Randomly keeps, replaces or drops the final punctuation mark, so that the model's answer does not depend on it.
      */
-    private static String typed(String question, CounterRandom random) {
+    private static String varyPunctuation(String question, CounterRandom random) {
         String words = question.substring(0, question.length() - 1);
         int draw = random.below(10);
         return draw < 6 ? question : draw < 9 ? words + (question.endsWith("？") ? "?" : ".") : words;
@@ -142,33 +142,33 @@ record Passages(World world) {
         return switch (random.below(20)) {
             case 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 ->
                 new Turn(
-                        typed(kindQuestion(thing), random),
+                        varyPunctuation(categoryQuestion(thing), random),
                         "属于%s，说到它大家会想到%s。"
                                 .formatted(category.name().zh(), category.use().zh()));
             case 13, 14 ->
                 new Turn(
-                        typed("%s的首都在哪里？".formatted(country.name().zh()), random),
+                        varyPunctuation("%s的首都在哪里？".formatted(country.name().zh()), random),
                         "在%s。".formatted(country.capital().zh()));
             case 15, 16 ->
                 new Turn(
-                        "What is %s?".formatted(thing.name().oneEn()),
+                        "What is %s?".formatted(thing.name().enWithArticle()),
                         "It is %s, and people think of %s."
                                 .formatted(
-                                        category.name().oneEn(), category.use().en()));
+                                        category.name().enWithArticle(), category.use().en()));
             case 17 ->
                 new Turn(
                         "Which city is the capital of %s?"
                                 .formatted(country.name().en()),
                         "It is %s.".formatted(country.capital().en()));
             default -> {
-                List<World.Thing> three = random.pickSome(category.members(), 3);
+                List<World.Thing> examples = random.pickSome(category.members(), 3);
                 yield new Turn(
-                        typed("请举出三个%s的例子。".formatted(category.name().zh()), random),
+                        varyPunctuation("请举出三个%s的例子。".formatted(category.name().zh()), random),
                         "可以举出的例子有%s、%s和%s。"
                                 .formatted(
-                                        three.get(0).name().zh(),
-                                        three.get(1).name().zh(),
-                                        three.get(2).name().zh()));
+                                        examples.get(0).name().zh(),
+                                        examples.get(1).name().zh(),
+                                        examples.get(2).name().zh()));
             }
         };
     }
@@ -206,7 +206,7 @@ record Passages(World world) {
                 }
                 The method answers true for every %s that it knows and false for other words"""
                 .formatted(
-                        category.name().oneEn(),
+                        category.name().enWithArticle(),
                         category.key().substring(0, 1).toUpperCase(Locale.ROOT)
                                 + category.key().substring(1),
                         words.get(0),

@@ -38,12 +38,12 @@ public final class QuickstartCorpus {
     private static final int SUMS = 120;
     private static final int DIALOGUES = 5000;
     private static final int PROGRAMS = 120;
-    private static final int WORTHLESS = 60;
+    private static final int LOW_QUALITY_DOCUMENTS = 60;
     private static final int NEAR_DUPLICATE_PERCENT = 5;
 
     private final long seed;
     private final World world = World.load();
-    private final ExamBook book = new ExamBook(world);
+    private final ExamBook questionGenerator = new ExamBook(world);
     private final Passages passages = new Passages(world);
 
     private QuickstartCorpus(long seed) {
@@ -69,7 +69,7 @@ public final class QuickstartCorpus {
         QuickstartCorpus corpus = new QuickstartCorpus(seed);
         CorpusFolder out = new CorpusFolder(folder);
         try {
-            corpus.writeExam(out);
+            corpus.writeBenchmark(out);
             corpus.writeRaw(out);
         } catch (IOException e) {
             throw new UncheckedIOException(
@@ -92,35 +92,35 @@ public final class QuickstartCorpus {
         for (World.Category category : World.load().categories()) {
             for (World.Thing thing : category.members()) {
                 all.add(new Question(
-                        Passages.kindQuestion(thing), category.name().zh()));
+                        Passages.categoryQuestion(thing), category.name().zh()));
             }
         }
         return List.copyOf(random.pickSome(all, count));
     }
 
-    private void writeExam(CorpusFolder out) throws IOException {
+    private void writeBenchmark(CorpusFolder out) throws IOException {
         for (World.Subject subject : world.subjects()) {
             CounterRandom random = new CounterRandom(seed, "exam-" + subject.key());
-            out.exam("exam/dev/" + subject.key() + ".csv", book.exam(subject, ExamBook.DEV_PER_SUBJECT, random));
-            out.exam("exam/test/" + subject.key() + ".csv", book.exam(subject, ExamBook.TEST_PER_SUBJECT, random));
+            out.writeBenchmark("exam/dev/" + subject.key() + ".csv", questionGenerator.benchmarkItems(subject, ExamBook.DEV_PER_SUBJECT, random));
+            out.writeBenchmark("exam/test/" + subject.key() + ".csv", questionGenerator.benchmarkItems(subject, ExamBook.TEST_PER_SUBJECT, random));
         }
     }
 
     private void writeRaw(CorpusFolder out) throws IOException {
         List<byte[]> entries = encyclopaedia(random("encyclopaedia"));
         int half = entries.size() / 2;
-        out.raw("raw/encyclopaedia/entries-0.json", entries.subList(0, half));
-        out.raw("raw/encyclopaedia/entries-1.json", entries.subList(half, entries.size()));
-        out.raw("raw/conversations/dialogues.json", conversations(random("conversations")));
+        out.writeRecords("raw/encyclopaedia/entries-0.json", entries.subList(0, half));
+        out.writeRecords("raw/encyclopaedia/entries-1.json", entries.subList(half, entries.size()));
+        out.writeRecords("raw/conversations/dialogues.json", conversations(random("conversations")));
         List<byte[]> exercises = exercises(random("exercises"));
         int third = exercises.size() / 3;
-        out.raw("raw/exercises/book-0.jsonl", exercises.subList(0, third));
-        out.raw("raw/exercises/book-1.jsonl.gz", exercises.subList(third, 2 * third));
-        out.raw("raw/exercises/book-2.jsonl.zst", exercises.subList(2 * third, exercises.size()));
+        out.writeRecords("raw/exercises/book-0.jsonl", exercises.subList(0, third));
+        out.writeRecords("raw/exercises/book-1.jsonl.gz", exercises.subList(third, 2 * third));
+        out.writeRecords("raw/exercises/book-2.jsonl.zst", exercises.subList(2 * third, exercises.size()));
         List<byte[]> stories = stories(random("stories"));
-        out.raw("raw/stories/stories-0.jsonl", stories.subList(0, stories.size() / 2));
-        out.raw("raw/stories/stories-1.jsonl.gz", stories.subList(stories.size() / 2, stories.size()));
-        out.raw("raw/programs/programs.jsonl", programs(random("programs")));
+        out.writeRecords("raw/stories/stories-0.jsonl", stories.subList(0, stories.size() / 2));
+        out.writeRecords("raw/stories/stories-1.jsonl.gz", stories.subList(stories.size() / 2, stories.size()));
+        out.writeRecords("raw/programs/programs.jsonl", programs(random("programs")));
     }
 
     private CounterRandom random(String stream) {
@@ -162,7 +162,7 @@ public final class QuickstartCorpus {
         node.put("summary", entry.summary());
         ArrayNode sections = node.putArray("sections");
         for (Encyclopaedia.Section section : entry.sections()) {
-            sections.addObject().put("title", section.title()).put("content", Dirt.maybe(section.content(), random));
+            sections.addObject().put("title", section.title()).put("content", Dirt.maybeCorrupt(section.content(), random));
         }
         ArrayNode tags = node.putArray("tags");
         entry.tags().forEach(tags::add);
@@ -177,7 +177,7 @@ public final class QuickstartCorpus {
             ArrayNode turns = node.putArray("conversations");
             for (Passages.Turn turn : passages.dialogue(random)) {
                 turns.addObject().put("from", "human").put("value", turn.question());
-                turns.addObject().put("from", "assistant").put("value", Dirt.maybe(turn.answer(), random));
+                turns.addObject().put("from", "assistant").put("value", Dirt.maybeCorrupt(turn.answer(), random));
             }
             node.put("id", String.valueOf(i));
             lines.add(bytes(node));
@@ -188,12 +188,12 @@ public final class QuickstartCorpus {
     private List<byte[]> exercises(CounterRandom random) throws IOException {
         List<byte[]> lines = new ArrayList<>();
         for (int i = 0; i < EXERCISES; i++) {
-            ExamItem item = book.exercise(random);
-            lines.add(text(Dirt.maybe(item.prompt() + item.letter() + "\n" + item.explanation(), random)));
+            ExamItem item = questionGenerator.exercise(random);
+            lines.add(text(Dirt.maybeCorrupt(item.prompt() + item.letter() + "\n" + item.explanation(), random)));
         }
         for (int i = 0; i < ENGLISH_EXERCISES; i++) {
-            ExamItem item = book.englishExercise(random);
-            lines.add(text(Dirt.maybe(item.englishPrompt() + item.letter() + "\n" + item.explanation(), random)));
+            ExamItem item = questionGenerator.englishExercise(random);
+            lines.add(text(Dirt.maybeCorrupt(item.englishPrompt() + item.letter() + "\n" + item.explanation(), random)));
         }
         return random.shuffled(withDirtyRecords(lines, random));
     }
@@ -202,23 +202,23 @@ public final class QuickstartCorpus {
         List<byte[]> lines = new ArrayList<>();
         for (int i = 0; i < WALKS; i++) {
             String walk = passages.walk(random);
-            lines.add(text(Dirt.maybe(walk, random)));
+            lines.add(text(Dirt.maybeCorrupt(walk, random)));
             if (random.chance(NEAR_DUPLICATE_PERCENT)) {
                 lines.add(text(Dirt.nearDuplicate(walk, random)));
             }
         }
         for (int i = 0; i < ENGLISH_WALKS; i++) {
-            lines.add(text(Dirt.maybe(passages.englishWalk(random), random)));
+            lines.add(text(Dirt.maybeCorrupt(passages.englishWalk(random), random)));
         }
         for (int i = 0; i < JOURNEYS; i++) {
-            lines.add(text(Dirt.maybe(passages.journey(random), random)));
+            lines.add(text(Dirt.maybeCorrupt(passages.journey(random), random)));
         }
         for (int i = 0; i < SUMS; i++) {
             lines.add(text(passages.sums(random)));
         }
-        for (int i = 0; i < WORTHLESS; i++) {
+        for (int i = 0; i < LOW_QUALITY_DOCUMENTS; i++) {
             World.Thing thing = random.pick(random.pick(world.categories()).members());
-            lines.add(text(Dirt.worthless(thing.name().zh(), random)));
+            lines.add(text(Dirt.lowQualityText(thing.name().zh(), random)));
         }
         return random.shuffled(withDirtyRecords(lines, random));
     }

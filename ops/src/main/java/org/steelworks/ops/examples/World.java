@@ -16,7 +16,7 @@ record World(List<Subject> subjects, List<Category> categories, List<Country> co
     /** A word in both languages. */
     record Name(String zh, String en) {
         /** The English word with its article. */
-        String oneEn() {
+        String enWithArticle() {
             return ("aeiou".indexOf(en.charAt(0)) < 0 ? "a " : "an ") + en;
         }
     }

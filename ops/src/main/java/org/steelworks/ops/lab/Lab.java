@@ -22,12 +22,12 @@ public final class Lab implements AutoCloseable {
     private static final String SUBNET = "10.77.0.";
     private static final int BRIDGE = 254;
     /** The priority of the routing rules that drop packets. */
-    private static final String WALL = "77";
+    private static final String DROP_PRIORITY = "77";
     /** The priority of the local-address rule. It is moved from its default of 0 so that the drop rules come first. */
-    private static final String LOCAL = "78";
+    private static final String LOCAL_PRIORITY = "78";
 
     /** A script that hides the other machines' folders and mounts an empty {@code /dev/shm}. */
-    private static final String OWN_FOLDERS =
+    private static final String ISOLATE_FOLDERS_SCRIPT =
             """
             mount --make-rprivate / && mount -t tmpfs lab /dev/shm && mount --bind "$1" "$2" && mount -t tmpfs lab "$3" \
             && mkdir -p "$1" "$3/own" && mount --bind "$2" "$1" && mount --bind "$2" "$3/own" && cd "$1" \
@@ -47,27 +47,27 @@ public final class Lab implements AutoCloseable {
     public Lab(Path folder) throws IOException {
         this.folder = Files.createDirectories(folder).toRealPath();
         this.stages = Files.createDirectories(this.folder.resolveSibling(this.folder.getFileName() + ".stages"));
-        removeLeft();
-        run("ip", "netns", "add", space(0));
-        run("ip", "-n", space(0), "link", "add", "bridge", "type", "bridge");
-        run("ip", "-n", space(0), "link", "set", "bridge", "up");
+        removeStaleNamespaces();
+        run("ip", "netns", "add", namespace(0));
+        run("ip", "-n", namespace(0), "link", "add", "bridge", "type", "bridge");
+        run("ip", "-n", namespace(0), "link", "set", "bridge", "up");
     }
 
     /** Deletes the network namespaces that killed lab processes left. */
-    private void removeLeft() throws IOException {
+    private void removeStaleNamespaces() throws IOException {
         for (String line : run("ip", "netns", "list").lines().toList()) {
-            String space = line.split(" ")[0];
-            if (space.matches(PREFIX + "\\d+-\\d+")) {
-                long owner = Long.parseLong(space.split("-")[2]);
+            String namespace = line.split(" ")[0];
+            if (namespace.matches(PREFIX + "\\d+-\\d+")) {
+                long owner = Long.parseLong(namespace.split("-")[2]);
                 if (owner == ProcessHandle.current().pid()
                         || ProcessHandle.of(owner).isEmpty()) {
-                    run("ip", "netns", "del", space);
+                    run("ip", "netns", "del", namespace);
                 }
             }
         }
     }
 
-    private String space(int machine) {
+    private String namespace(int machine) {
         return name + "-" + machine;
     }
 
@@ -76,7 +76,7 @@ public final class Lab implements AutoCloseable {
         int machine = machines.isEmpty() ? 1 : machines.last() + 1;
         Files.createDirectories(folder(machine));
         Files.createDirectories(stage(machine));
-        run("ip", "netns", "add", space(machine));
+        run("ip", "netns", "add", namespace(machine));
         machines.add(machine);
         run(
                 "ip",
@@ -84,20 +84,20 @@ public final class Lab implements AutoCloseable {
                 "add",
                 "wire",
                 "netns",
-                space(machine),
+                namespace(machine),
                 "type",
                 "veth",
                 "peer",
                 "name",
                 port(machine),
                 "netns",
-                space(0));
-        run("ip", "-n", space(0), "link", "set", port(machine), "master", "bridge", "up");
-        run("ip", "-n", space(machine), "addr", "add", address(machine) + "/24", "dev", "wire");
-        run("ip", "-n", space(machine), "link", "set", "wire", "up");
-        run("ip", "-n", space(machine), "link", "set", "lo", "up");
-        run("ip", "-n", space(machine), "rule", "add", "pref", LOCAL, "lookup", "local");
-        run("ip", "-n", space(machine), "rule", "del", "pref", "0", "lookup", "local");
+                namespace(0));
+        run("ip", "-n", namespace(0), "link", "set", port(machine), "master", "bridge", "up");
+        run("ip", "-n", namespace(machine), "addr", "add", address(machine) + "/24", "dev", "wire");
+        run("ip", "-n", namespace(machine), "link", "set", "wire", "up");
+        run("ip", "-n", namespace(machine), "link", "set", "lo", "up");
+        run("ip", "-n", namespace(machine), "rule", "add", "pref", LOCAL_PRIORITY, "lookup", "local");
+        run("ip", "-n", namespace(machine), "rule", "del", "pref", "0", "lookup", "local");
         return machine;
     }
 
@@ -115,7 +115,7 @@ public final class Lab implements AutoCloseable {
     }
 
     /** The path under which each machine sees its own folder. */
-    public Path own() {
+    public Path localFolder() {
         return folder.resolve("own");
     }
 
@@ -125,16 +125,16 @@ public final class Lab implements AutoCloseable {
      */
     public String bridge() throws IOException {
         String address = SUBNET + BRIDGE;
-        if (!run("ip", "-n", space(0), "addr", "show", "dev", "bridge").contains(address + "/")) {
-            run("ip", "-n", space(0), "addr", "add", address + "/24", "dev", "bridge");
-            run("ip", "-n", space(0), "link", "set", "lo", "up");
+        if (!run("ip", "-n", namespace(0), "addr", "show", "dev", "bridge").contains(address + "/")) {
+            run("ip", "-n", namespace(0), "addr", "add", address + "/24", "dev", "bridge");
+            run("ip", "-n", namespace(0), "link", "set", "lo", "up");
         }
         return address;
     }
 
     /** Returns the command prefix that runs a program in the bridge's namespace. */
     public List<String> atBridge() {
-        return List.of("ip", "netns", "exec", space(0));
+        return List.of("ip", "netns", "exec", namespace(0));
     }
 
     private Path stage(int machine) {
@@ -143,26 +143,26 @@ public final class Lab implements AutoCloseable {
 
     /** Rewrites a command to run in the machine's namespaces and folder. */
     public ProcessBuilder on(int machine, ProcessBuilder command) {
-        List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", space(machine), "unshare", "-m"));
-        all.addAll(List.of("sh", "-c", OWN_FOLDERS, "sh"));
-        all.addAll(List.of(folder(machine).toString(), stage(machine).toString(), folder.toString()));
-        all.addAll(command.command());
-        return command.command(all);
+        List<String> wrapped = new ArrayList<>(List.of("ip", "netns", "exec", namespace(machine), "unshare", "-m"));
+        wrapped.addAll(List.of("sh", "-c", ISOLATE_FOLDERS_SCRIPT, "sh"));
+        wrapped.addAll(List.of(folder(machine).toString(), stage(machine).toString(), folder.toString()));
+        wrapped.addAll(command.command());
+        return command.command(wrapped);
     }
 
     /** Takes the machine off the network. */
     public void cut(int machine) throws IOException {
-        run("ip", "-n", space(0), "link", "set", port(machine), "down");
+        run("ip", "-n", namespace(0), "link", "set", port(machine), "down");
     }
 
     /** Limits the machine's bandwidth in both directions. */
-    public void slow(int machine, LinkRate rate) throws IOException {
-        limit(space(machine), "wire", rate);
-        limit(space(0), port(machine), rate);
+    public void throttle(int machine, LinkRate rate) throws IOException {
+        limit(namespace(machine), "wire", rate);
+        limit(namespace(0), port(machine), rate);
     }
 
-    private static void limit(String space, String device, LinkRate rate) throws IOException {
-        List<String> command = new ArrayList<>(List.of("tc", "-n", space, "qdisc", "replace", "dev", device, "root"));
+    private static void limit(String namespace, String device, LinkRate rate) throws IOException {
+        List<String> command = new ArrayList<>(List.of("tc", "-n", namespace, "qdisc", "replace", "dev", device, "root"));
         command.addAll(List.of("tbf", "rate", rate.bitsPerSecond() + "bit"));
         command.addAll(List.of("burst", String.valueOf(rate.burst()), "latency", "50ms"));
         run(command.toArray(String[]::new));
@@ -176,26 +176,26 @@ public final class Lab implements AutoCloseable {
 
     /** Drops incoming packets of one protocol for a port range. */
     public void block(int machine, String protocol, int first, int last) throws IOException {
-        List<String> command = new ArrayList<>(List.of("ip", "-n", space(machine), "rule", "add", "pref", WALL));
+        List<String> command = new ArrayList<>(List.of("ip", "-n", namespace(machine), "rule", "add", "pref", DROP_PRIORITY));
         command.addAll(List.of("iif", "wire", "ipproto", protocol, "dport", first + "-" + last, "blackhole"));
         run(command.toArray(String[]::new));
     }
 
-    /** Drops all packets that the machine receives from machine {@code to}. The opposite direction stays open. */
-    public void deafen(int machine, int to) throws IOException {
-        run("ip", "-n", space(machine), "rule", "add", "pref", WALL, "iif", "wire", "from", address(to), "blackhole");
+    /** Drops all packets that the machine receives from machine {@code source}. The opposite direction stays open. */
+    public void blockFrom(int machine, int source) throws IOException {
+        run("ip", "-n", namespace(machine), "rule", "add", "pref", DROP_PRIORITY, "iif", "wire", "from", address(source), "blackhole");
     }
 
     /** Reconnects the machine and removes its rate limits and drop rules. */
     public void heal(int machine) throws IOException {
-        run("ip", "-n", space(0), "link", "set", port(machine), "up");
-        for (String[] end : new String[][] {{space(machine), "wire"}, {space(0), port(machine)}}) {
+        run("ip", "-n", namespace(0), "link", "set", port(machine), "up");
+        for (String[] end : new String[][] {{namespace(machine), "wire"}, {namespace(0), port(machine)}}) {
             if (run("tc", "-n", end[0], "qdisc", "show", "dev", end[1]).contains("tbf")) {
                 run("tc", "-n", end[0], "qdisc", "del", "dev", end[1], "root");
             }
         }
-        while (run("ip", "-n", space(machine), "rule", "show").contains(WALL + ":")) {
-            run("ip", "-n", space(machine), "rule", "del", "pref", WALL);
+        while (run("ip", "-n", namespace(machine), "rule", "show").contains(DROP_PRIORITY + ":")) {
+            run("ip", "-n", namespace(machine), "rule", "del", "pref", DROP_PRIORITY);
         }
     }
 
@@ -206,7 +206,7 @@ public final class Lab implements AutoCloseable {
 
     /** Returns the processes running on the machine. */
     public List<ProcessHandle> processes(int machine) throws IOException {
-        return Stream.of(run("ip", "netns", "pids", space(machine)).split("\\s+"))
+        return Stream.of(run("ip", "netns", "pids", namespace(machine)).split("\\s+"))
                 .filter(pid -> !pid.isEmpty())
                 .map(pid -> ProcessHandle.of(Long.parseLong(pid)))
                 .flatMap(Optional::stream)
@@ -222,12 +222,12 @@ public final class Lab implements AutoCloseable {
     private static String run(String... command) throws IOException {
         ChildProcess process = ChildProcess.start(new ProcessBuilder(command).redirectErrorStream(true));
         process.stdin().close();
-        String said = new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8);
+        String output = new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
-            throw new IOException(String.join(" ", command) + " failed: " + said.strip()
+            throw new IOException(String.join(" ", command) + " failed: " + output.strip()
                     + "; a lab needs root and the package iproute2");
         }
-        return said;
+        return output;
     }
 
     /** Kills all machines and removes the network. Their folders remain. */
@@ -237,9 +237,9 @@ public final class Lab implements AutoCloseable {
             kill(machine);
         }
         for (int machine : machines) {
-            run("ip", "netns", "del", space(machine));
+            run("ip", "netns", "del", namespace(machine));
         }
-        run("ip", "netns", "del", space(0));
+        run("ip", "netns", "del", namespace(0));
         machines.clear();
         Disk.delete(stages);
     }

@@ -49,8 +49,8 @@ public final class LabCluster implements AutoCloseable {
     /** The control nodes, in order of their latest start. */
     private final List<Integer> controls = new ArrayList<>();
 
-    private final Map<Integer, ChildProcess> inside = new HashMap<>();
-    private final List<Relay> outside = new ArrayList<>();
+    private final Map<Integer, ChildProcess> machineRelays = new HashMap<>();
+    private final List<Relay> hostRelays = new ArrayList<>();
     /** The job storage that several control nodes share, or null. */
     private JobStorage jobs;
 
@@ -79,10 +79,10 @@ public final class LabCluster implements AutoCloseable {
     /**
      * Makes the first {@code nodes} machines control nodes. Call before adding a machine.
      *
-     * @param common their shared database, and a folder within {@link Lab#own}
+     * @param sharedStorage their shared database, and a folder within {@link Lab#localFolder}
      */
-    public synchronized void share(JobStorage common, int nodes) {
-        jobs = common;
+    public synchronized void share(JobStorage sharedStorage, int nodes) {
+        jobs = sharedStorage;
         controlNodes = nodes;
     }
 
@@ -124,7 +124,7 @@ public final class LabCluster implements AutoCloseable {
     }
 
     private Path bundle(int machine) {
-        return dir.resolve("certificates").resolve(name(machine) + JoinBundle.ENDING);
+        return dir.resolve("certificates").resolve(name(machine) + JoinBundle.EXTENSION);
     }
 
     /** Returns the log file of a machine's node. */
@@ -134,8 +134,8 @@ public final class LabCluster implements AutoCloseable {
 
     /** Starts or restarts a machine's node, keeping the contents of its disk. */
     public synchronized void start(int machine) throws IOException {
-        ChildProcess before = nodes.get(machine);
-        if (before != null && before.isAlive()) {
+        ChildProcess previous = nodes.get(machine);
+        if (previous != null && previous.isAlive()) {
             throw new IOException("machine " + machine + " runs");
         }
         Path copy = lab.folder(machine).resolve(bundle(machine).getFileName());
@@ -147,8 +147,8 @@ public final class LabCluster implements AutoCloseable {
             controls.remove(Integer.valueOf(machine));
             controls.add(machine);
         }
-        if (inside.containsKey(machine) && !inside.get(machine).isAlive()) {
-            inside.put(machine, relay(machine));
+        if (machineRelays.containsKey(machine) && !machineRelays.get(machine).isAlive()) {
+            machineRelays.put(machine, relay(machine));
         }
     }
 
@@ -164,7 +164,7 @@ public final class LabCluster implements AutoCloseable {
 
     /** Processes of a machine's workers. */
     public synchronized List<ProcessHandle> workers(int machine) throws IOException {
-        return lab.processes(machine).stream().filter(WorkerProcesses::isOne).toList();
+        return lab.processes(machine).stream().filter(WorkerProcesses::isWorker).toList();
     }
 
     /** All nodes that run, with their workers. */
@@ -206,7 +206,7 @@ public final class LabCluster implements AutoCloseable {
     }
 
     /** Returns whether the first node's log shows that it is serving. */
-    public boolean serves() throws IOException {
+    public boolean isServing() throws IOException {
         return Files.exists(log(1)) && Files.readString(log(1)).contains("Token");
     }
 
@@ -218,9 +218,9 @@ public final class LabCluster implements AutoCloseable {
     /** Forwards a loopback port of the host to a control node's dashboard. */
     public synchronized void serve(int machine, int port) throws IOException {
         Path socket = lab.folder(machine).resolve(SOCKET);
-        inside.put(machine, relay(machine));
-        ServerSocketChannel here = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", port));
-        outside.add(Relay.start(here, () -> SocketChannel.open(UnixDomainSocketAddress.of(socket))));
+        machineRelays.put(machine, relay(machine));
+        ServerSocketChannel listener = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", port));
+        hostRelays.add(Relay.start(listener, () -> SocketChannel.open(UnixDomainSocketAddress.of(socket))));
     }
 
     private ChildProcess relay(int machine) throws IOException {
@@ -230,9 +230,9 @@ public final class LabCluster implements AutoCloseable {
     /** Starts the half of {@link #serve} that runs inside the machine's namespace. It runs until its process exits. */
     public static Relay relay(Path socket) throws IOException {
         Files.deleteIfExists(socket);
-        ServerSocketChannel here =
+        ServerSocketChannel listener =
                 ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(socket));
-        return Relay.start(here, () -> SocketChannel.open(new InetSocketAddress("127.0.0.1", HTTP_PORT)));
+        return Relay.start(listener, () -> SocketChannel.open(new InetSocketAddress("127.0.0.1", HTTP_PORT)));
     }
 
     /** Kills all processes of a machine, simulating a power cut. */
@@ -300,9 +300,9 @@ public final class LabCluster implements AutoCloseable {
     }
 
     /** Limits a machine's bandwidth in both directions. */
-    public synchronized void slow(int machine, LinkRate rate) throws IOException {
+    public synchronized void throttle(int machine, LinkRate rate) throws IOException {
         requireNode(machine);
-        lab.slow(machine, rate);
+        lab.throttle(machine, rate);
     }
 
     /** Connects a machine again, at full speed. */
@@ -315,14 +315,14 @@ public final class LabCluster implements AutoCloseable {
         if (!nodes.containsKey(machine)) {
             throw new IOException("there is no machine " + machine + "; the lab has 1 to " + nodes.size());
         }
-        if (controlNodes == 1 && machine == 1 && inside.containsKey(1)) {
+        if (controlNodes == 1 && machine == 1 && machineRelays.containsKey(1)) {
             throw new IOException("machine 1 serves the dashboard: choose another machine");
         }
     }
 
     @Override
     public synchronized void close() throws IOException {
-        for (Relay relay : outside) {
+        for (Relay relay : hostRelays) {
             relay.close();
         }
         lab.close();

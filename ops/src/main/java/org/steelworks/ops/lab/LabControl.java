@@ -22,14 +22,14 @@ public final class LabControl implements AutoCloseable {
     public static final String FOLDER = "steel-lab";
 
     private static final String SOCKET = "lab.sock";
-    private static final String DONE = "ok ";
+    private static final String OK_PREFIX = "ok ";
 
     private final LabCluster cluster;
-    private final ServerSocketChannel asked;
+    private final ServerSocketChannel server;
 
-    private LabControl(LabCluster cluster, ServerSocketChannel asked) {
+    private LabControl(LabCluster cluster, ServerSocketChannel server) {
         this.cluster = cluster;
-        this.asked = asked;
+        this.server = server;
     }
 
     /** Takes requests for the lab in {@code dir} until it is closed. */
@@ -46,38 +46,38 @@ public final class LabControl implements AutoCloseable {
      * @return the reply text, often empty
      * @throws IOException if the lab rejects the request or is not running
      */
-    public static String ask(Path dir, String request) throws IOException {
+    public static String send(Path dir, String request) throws IOException {
         String answer;
         try (SocketChannel lab = SocketChannel.open(address(dir))) {
-            say(lab, request);
-            answer = hear(lab);
+            writeLine(lab, request);
+            answer = readLine(lab);
         } catch (IOException e) {
             throw new IOException(
                     "no lab runs in " + dir + ": start one with steel lab up, or name its folder with --dir", e);
         }
-        if (answer == null || !answer.startsWith(DONE)) {
+        if (answer == null || !answer.startsWith(OK_PREFIX)) {
             throw new IOException(answer == null ? "the lab has ended" : answer);
         }
-        return answer.substring(DONE.length());
+        return answer.substring(OK_PREFIX.length());
     }
 
     private static UnixDomainSocketAddress address(Path dir) {
         return UnixDomainSocketAddress.of(dir.resolve(SOCKET));
     }
 
-    private static void say(SocketChannel to, String line) {
+    private static void writeLine(SocketChannel to, String line) {
         new PrintWriter(Channels.newOutputStream(to), true, StandardCharsets.UTF_8).println(line);
     }
 
-    private static String hear(SocketChannel from) throws IOException {
+    private static String readLine(SocketChannel from) throws IOException {
         return new BufferedReader(new InputStreamReader(Channels.newInputStream(from), StandardCharsets.UTF_8))
                 .readLine();
     }
 
     private void answer() {
-        while (asked.isOpen()) {
-            try (SocketChannel client = asked.accept()) {
-                say(client, answer(String.valueOf(hear(client)).split(" ")));
+        while (server.isOpen()) {
+            try (SocketChannel client = server.accept()) {
+                writeLine(client, answer(String.valueOf(readLine(client)).split(" ")));
             } catch (IOException e) {
                 // The client disconnected, or the lab is shutting down.
             }
@@ -89,31 +89,31 @@ public final class LabControl implements AutoCloseable {
             return "an action and a machine number are expected";
         }
         try {
-            return DONE + act(words[0], Integer.parseInt(words[1]), words.length == 3 ? words[2] : "");
+            return OK_PREFIX + act(words[0], Integer.parseInt(words[1]), words.length == 3 ? words[2] : "");
         } catch (IOException | IllegalArgumentException e) {
             return e.getMessage();
         }
     }
 
-    private String act(String what, int machine, String rate) throws IOException {
-        switch (what) {
+    private String act(String action, int machine, String rate) throws IOException {
+        switch (action) {
             case "kill" -> cluster.kill(machine);
             case "start" -> cluster.start(machine);
             case "wipe" -> cluster.wipe(machine);
             case "cut" -> cluster.cut(machine);
             case "cut-data" -> cluster.cutData(machine);
-            case "slow" -> cluster.slow(machine, LinkRate.of(rate));
+            case "slow" -> cluster.throttle(machine, LinkRate.of(rate));
             case "heal" -> cluster.heal(machine);
             case "add" -> {
                 return "machine " + cluster.add() + " starts";
             }
-            default -> throw new IOException("'" + what + "' is not a lab action");
+            default -> throw new IOException("'" + action + "' is not a lab action");
         }
         return "";
     }
 
     @Override
     public void close() throws IOException {
-        asked.close();
+        server.close();
     }
 }

@@ -20,7 +20,7 @@ public final class Relay implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
     private static final int BUFFER_BYTES = 64 << 10;
     /** Further connections wait in the kernel's queue. */
-    private static final int MOST = 200;
+    private static final int MAX_CONNECTIONS = 200;
 
     /** Opens the upstream connection. */
     @FunctionalInterface
@@ -30,7 +30,7 @@ public final class Relay implements AutoCloseable {
 
     private final ServerSocketChannel from;
     private final Target to;
-    private final Semaphore free = new Semaphore(MOST);
+    private final Semaphore permits = new Semaphore(MAX_CONNECTIONS);
     private final ExecutorService threads = Executors.newCachedThreadPool(Daemons.named("steel-relay"));
 
     private Relay(ServerSocketChannel from, Target to) {
@@ -48,7 +48,7 @@ public final class Relay implements AutoCloseable {
     private void accept() {
         try {
             while (from.isOpen()) {
-                free.acquire();
+                permits.acquire();
                 SocketChannel client = from.accept();
                 threads.execute(() -> serve(client));
             }
@@ -64,16 +64,16 @@ public final class Relay implements AutoCloseable {
     private void serve(SocketChannel client) {
         try (client;
                 SocketChannel server = to.connect()) {
-            threads.execute(() -> pass(server, client));
-            pass(client, server);
+            threads.execute(() -> copy(server, client));
+            copy(client, server);
         } catch (IOException e) {
             // The client sees a closed connection, as if the server were down.
         } finally {
-            free.release();
+            permits.release();
         }
     }
 
-    private static void pass(SocketChannel in, SocketChannel out) {
+    private static void copy(SocketChannel in, SocketChannel out) {
         ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
         try {
             while (in.read(buffer) >= 0) {

@@ -20,23 +20,23 @@ import org.steelworks.text.tokens.Tokenizer;
 /** Starts and tracks the generation of all choices of one request. */
 final class Answer {
     private final ServedModel model;
-    private final GenerationRequest order;
-    private final Set<Integer> stops;
-    private final BooleanSupplier gone;
+    private final GenerationRequest params;
+    private final Set<Integer> stopIds;
+    private final BooleanSupplier disconnected;
     private final List<Choice> choices = new ArrayList<>();
-    private volatile boolean ended;
+    private volatile boolean cancelled;
 
     /**
      * Prepares generation, which starts with {@link #begin}.
      *
-     * @param stops the stop token ids
-     * @param gone whether the client has disconnected
+     * @param stopIds the stop token ids
+     * @param disconnected whether the client has disconnected
      */
-    Answer(ServedModel model, GenerationRequest order, Set<Integer> stops, BooleanSupplier gone) {
+    Answer(ServedModel model, GenerationRequest params, Set<Integer> stopIds, BooleanSupplier disconnected) {
         this.model = model;
-        this.order = order;
-        this.stops = stops;
-        this.gone = gone;
+        this.params = params;
+        this.stopIds = stopIds;
+        this.disconnected = disconnected;
     }
 
     /**
@@ -45,75 +45,75 @@ final class Answer {
      * @throws ApiError if the generator's queue is full
      */
     void begin(Choice.Reader reader) {
-        long seed = order.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
+        long seed = params.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
                 .nextLong());
-        List<CallFormat> calls = order.tools().callable().isEmpty() ? List.of() : model.callFormats();
-        Set<Integer> tags = !calls.isEmpty() || !order.grammars().isEmpty()
+        List<CallFormat> calls = params.tools().callable().isEmpty() ? List.of() : model.callFormats();
+        Set<Integer> tags = !calls.isEmpty() || !params.grammars().isEmpty()
                 ? model.tags()
-                : order.reasoning().isPresent() ? model.reasoningTags() : Set.of();
-        for (int number = 0; number < order.answers(); number++) {
-            int[] prompt = order.prompts().get(number / order.wishes().choices());
+                : params.reasoning().isPresent() ? model.reasoningTags() : Set.of();
+        for (int index = 0; index < params.choiceCount(); index++) {
+            int[] prompt = params.prompts().get(index / params.wishes().choices());
 
             choices.add(new Choice(
-                    number,
+                    index,
                     model.tokenizer(),
-                    textAfter(prompt),
-                    stops,
+                    decoderFor(prompt),
+                    stopIds,
                     tags,
-                    order.wishes().stops(),
-                    order.alternatives() >= 0,
-                    order.reasoning(),
-                    calls.isEmpty() ? reader : new CallReader(number, order.tools(), calls, reader)));
+                    params.wishes().stops(),
+                    params.alternatives() >= 0,
+                    params.reasoning(),
+                    calls.isEmpty() ? reader : new CallReader(index, params.tools(), calls, reader)));
         }
-        for (int number = 0; number < choices.size(); number++) {
-            begin(number, seed + number % order.wishes().choices());
+        for (int index = 0; index < choices.size(); index++) {
+            begin(index, seed + index % params.wishes().choices());
         }
     }
 
     /** Creates the incremental decoder. Whether it keeps a space before the first word depends on the prompt. */
-    private TokenText textAfter(int[] prompt) {
-        Tokenizer words = model.tokenizer();
-        if (order.chat()) {
-            return TokenText.answering(words, prompt);
+    private TokenText decoderFor(int[] prompt) {
+        Tokenizer tokenizer = model.tokenizer();
+        if (params.chat()) {
+            return TokenText.answering(tokenizer, prompt);
         }
-        return prompt.length > words.promptStartIn(prompt) ? TokenText.continuing(words) : new TokenText(words, true);
+        return prompt.length > tokenizer.promptStartIn(prompt) ? TokenText.continuing(tokenizer) : new TokenText(tokenizer, true);
     }
 
-    private void begin(int number, long seed) {
-        Choice choice = choices.get(number);
-        int[] prompt = order.prompts().get(number / order.wishes().choices());
-        int most = order.mostTokens().get(number / order.wishes().choices());
-        boolean scored = order.echo() && order.alternatives() >= 0;
-        if (order.echo() && !scored) {
+    private void begin(int index, long seed) {
+        Choice choice = choices.get(index);
+        int[] prompt = params.prompts().get(index / params.wishes().choices());
+        int maxTokens = params.mostTokens().get(index / params.wishes().choices());
+        boolean scored = params.echo() && params.alternatives() >= 0;
+        if (params.echo() && !scored) {
             choice.echo(prompt, List.of());
         }
-        if (most == 0 && !scored) {
+        if (maxTokens == 0 && !scored) {
             choice.onEnd(Completion.End.LENGTH);
             return;
         }
         Sampling sampling = model.defaults()
-                .sampling(order.wishes().sampling(), seed, order.wishes().adjustments());
+                .sampling(params.wishes().sampling(), seed, params.wishes().adjustments());
         Generator.Request request = new Generator.Request(
-                most,
+                maxTokens,
                 sampling,
-                stops,
-                order.alternatives(),
-                scored ? order.alternatives() : -1,
-                order.grammars().isEmpty()
+                stopIds,
+                params.alternatives(),
+                scored ? params.alternatives() : -1,
+                params.grammars().isEmpty()
                         ? Optional.empty()
-                        : Optional.of(new GrammarFilter(order.grammars(), model, stops)));
+                        : Optional.of(new GrammarFilter(params.grammars(), model, stopIds)));
         WritingListener listener = scored ? new Echoing(choice, prompt) : choice;
         try {
-            model.generator().begin(prompt, request, listener, () -> ended || gone.getAsBoolean());
+            model.generator().begin(prompt, request, listener, () -> cancelled || disconnected.getAsBoolean());
         } catch (RejectedExecutionException e) {
-            ended = true;
+            cancelled = true;
             throw ApiError.busy("too many requests at once (" + e.getMessage() + "): try again in a moment");
         }
     }
 
     /** Cancels all choices that are still generating. */
-    void end() {
-        ended = true;
+    void cancel() {
+        cancelled = true;
     }
 
     /** Returns the number of generated tokens over all choices. */
@@ -123,12 +123,12 @@ final class Answer {
 
     /** Adds the {@code usage} field to a response. */
     void usage(ObjectNode into) {
-        int prompt = order.promptTokens();
-        int written = tokens();
+        int prompt = params.promptTokens();
+        int completionTokens = tokens();
         into.putObject("usage")
                 .put("prompt_tokens", prompt)
-                .put("completion_tokens", written)
-                .put("total_tokens", prompt + written);
+                .put("completion_tokens", completionTokens)
+                .put("total_tokens", prompt + completionTokens);
     }
 
     /** Emits the prompt and its logprobs before the generated tokens. */
@@ -144,8 +144,8 @@ final class Answer {
         }
 
         @Override
-        public void onEnd(Completion.End end) {
-            choice.onEnd(end);
+        public void onEnd(Completion.End cancel) {
+            choice.onEnd(cancel);
         }
 
         @Override

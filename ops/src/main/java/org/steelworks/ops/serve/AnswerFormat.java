@@ -12,7 +12,7 @@ interface AnswerFormat {
      * @param reasoning empty unless reasoning is returned separately
      * @param tokens empty unless logprobs were requested
      */
-    record Text(String text, String reasoning, List<WrittenToken> tokens, List<Call> calls, String reason) {}
+    record Text(String text, String reasoning, List<WrittenToken> tokens, List<Call> calls, String finishReason) {}
 
     /**
      * A generated tool call.
@@ -26,7 +26,7 @@ interface AnswerFormat {
     ObjectNode opening(int choice);
 
     /** Returns an event with a text delta. */
-    ObjectNode piece(int choice, String text, List<WrittenToken> tokens);
+    ObjectNode delta(int choice, String text, List<WrittenToken> tokens);
 
     /** Returns an event with a reasoning delta. */
     default ObjectNode reasoning(int choice, String text) {
@@ -39,13 +39,13 @@ interface AnswerFormat {
     }
 
     /** Returns the event with a choice's {@code finish_reason}. */
-    ObjectNode end(int choice, String reason);
+    ObjectNode end(int choice, String finishReason);
 
     /** Returns an event without choices, as used for token usage. */
     ObjectNode empty();
 
     /** Returns the non-streaming response with all choices. */
-    ObjectNode whole(List<Text> texts);
+    ObjectNode response(List<Text> choices);
 
     /** Returns the fields common to all responses, with an empty list of choices. */
     static ObjectNode envelope(String id, String object, long created, String model) {

@@ -34,7 +34,7 @@ final class AnswerGrammar {
             choice(range('0', '9'), range('A', 'Z'), range('a', 'z')), CallFormat.ID.length(), CallFormat.ID.length());
 
     /** SentencePiece models start an answer with a space, which decoding removes. */
-    private final Grammar lead;
+    private final Grammar leadingSpace;
 
     private final SchemaCompiler compiler = new SchemaCompiler();
     private final ToolOptions tools;
@@ -47,7 +47,7 @@ final class AnswerGrammar {
 
     AnswerGrammar(Fields fields, ToolOptions tools, ServedModel model) {
         this.tools = tools;
-        this.lead = model.dropsLeadingSpace() ? optional(literal(" ")) : Grammar.EMPTY;
+        this.leadingSpace = model.dropsLeadingSpace() ? optional(literal(" ")) : Grammar.EMPTY;
         this.content = content(fields);
         boolean strict = tools.callable().values().stream().anyMatch(function -> function.flag("strict"));
         if (tools.callable().isEmpty() || (allowsText() && !strict)) {
@@ -89,7 +89,7 @@ final class AnswerGrammar {
         if (startsInside) {
             return List.of(inside);
         }
-        return List.of(sequence(lead, mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), inside)) : answer));
+        return List.of(sequence(leadingSpace, mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), inside)) : answer));
     }
 
     private Optional<Grammar> content(Fields fields) {
@@ -105,31 +105,31 @@ final class AnswerGrammar {
                     case "json_schema" -> {
                         Fields described = format.object("json_schema").ignore("name", "description", "strict");
                         Grammar json = schema(described);
-                        described.refuseOthers();
+                        described.rejectUnknown();
                         yield Optional.of(json);
                     }
                     default ->
                         throw ApiError.unsupported(
-                                format.at("type"), format.at("type") + " must be text, json_object or json_schema");
+                                format.path("type"), format.path("type") + " must be text, json_object or json_schema");
                 };
-        format.ignore("strict").refuseOthers();
+        format.ignore("strict").rejectUnknown();
         return grammar;
     }
 
     private Grammar schema(Fields owner) {
         return owner.node("schema")
-                .map(schema -> compiled(owner.at("schema"), () -> compiler.compile(schema)))
+                .map(schema -> compiled(owner.path("schema"), () -> compiler.compile(schema)))
                 .orElse(JsonGrammar.OBJECT);
     }
 
-    private static Grammar compiled(String place, Supplier<Grammar> compile) {
+    private static Grammar compiled(String path, Supplier<Grammar> compile) {
         try {
             return compile.get();
         } catch (RefusedSchema e) {
-            String message = place + ": " + e.getMessage();
+            String message = path + ": " + e.getMessage();
             throw e.reason() == RefusedSchema.Reason.UNSUPPORTED
-                    ? ApiError.unsupported(place, message)
-                    : ApiError.invalid(place, message);
+                    ? ApiError.unsupported(path, message)
+                    : ApiError.invalid(path, message);
         }
     }
 
@@ -188,7 +188,7 @@ final class AnswerGrammar {
         }
         return function.node("parameters")
                 .filter(schema -> !schema.isEmpty())
-                .map(schema -> compiled(function.at("parameters"), () -> compiler.compileObject(schema)))
+                .map(schema -> compiled(function.path("parameters"), () -> compiler.compileObject(schema)))
                 .orElse(literal("{}"));
     }
 }

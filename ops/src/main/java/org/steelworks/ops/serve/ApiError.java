@@ -65,7 +65,7 @@ final class ApiError extends RuntimeException {
     }
 
     /** The server is temporarily unable to handle the request. */
-    static ApiError notYet(String message) {
+    static ApiError unavailable(String message) {
         return new ApiError(503, SERVER, null, "not_ready", message);
     }
 
@@ -78,7 +78,7 @@ final class ApiError extends RuntimeException {
     }
 
     /** Whether the same request may succeed soon. */
-    boolean passes() {
+    boolean isRetryable() {
         return status == 429 || status == 503;
     }
 

@@ -20,16 +20,16 @@ final class CacheRule {
      * @param memory the server's total memory in bytes
      */
     static long bytes(ModelSize size, int slots, long memory) {
-        int longest = size.spec().maxPositions();
-        long full = size.cacheBytes(longest);
-        long wanted = Math.max(full, Math.min(2L * slots * full, memory / 4));
-        long left = size.cacheRoom(slots, memory) / 3 * 2;
-        return Math.max(Math.min(wanted, left), size.cacheBytes(Math.min(longest, MIN_CONTEXT)));
+        int maxPositions = size.spec().maxPositions();
+        long fullContextBytes = size.cacheBytes(maxPositions);
+        long targetBytes = Math.max(fullContextBytes, Math.min(2L * slots * fullContextBytes, memory / 4));
+        long availableBytes = size.cacheBudget(slots, memory) / 3 * 2;
+        return Math.max(Math.min(targetBytes, availableBytes), size.cacheBytes(Math.min(maxPositions, MIN_CONTEXT)));
     }
 
     /** Returns the longest context whose KV cache fits in {@code bytes}. */
     static int context(ModelSize size, long bytes) {
-        int longest = size.spec().maxPositions();
-        return bytes >= size.cacheBytes(longest) ? longest : (int) (bytes / size.cacheBytes(PAGE) * PAGE);
+        int maxPositions = size.spec().maxPositions();
+        return bytes >= size.cacheBytes(maxPositions) ? maxPositions : (int) (bytes / size.cacheBytes(PAGE) * PAGE);
     }
 }

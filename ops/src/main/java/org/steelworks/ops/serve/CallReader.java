@@ -7,27 +7,27 @@ import org.steelworks.text.chat.CallScanner;
 
 /** Extracts tool calls from a choice's text, and passes the calls and the remaining text to the next reader. */
 final class CallReader implements Choice.Reader, CallScanner.Listener {
-    private final int number;
+    private final int choiceIndex;
     private final Choice.Reader reader;
     private final CallScanner scanner;
-    private final String reason;
+    private final String callFinishReason;
     /** Whether the template writes ids. Mistral's templates do, and accept only nine letters or digits. */
     private final boolean shortIds;
     /** Tokens whose logprobs have not been forwarded yet. */
     private List<WrittenToken> tokens = List.of();
 
-    CallReader(int number, ToolOptions tools, List<CallFormat> formats, Choice.Reader reader) {
-        this.number = number;
+    CallReader(int choiceIndex, ToolOptions tools, List<CallFormat> formats, Choice.Reader reader) {
+        this.choiceIndex = choiceIndex;
         this.reader = reader;
         this.scanner =
                 new CallScanner(formats, tools.callable().keySet(), tools.parallel() ? Integer.MAX_VALUE : 1, this);
         this.shortIds = formats.get(0).text().contains(CallFormat.ID);
-        this.reason = tools.legacy() ? "function_call" : "tool_calls";
+        this.callFinishReason = tools.legacy() ? "function_call" : "tool_calls";
     }
 
     @Override
-    public void grow(int choice, String text, List<WrittenToken> begun) {
-        tokens = begun;
+    public void onText(int choice, String text, List<WrittenToken> newTokens) {
+        tokens = newTokens;
         scanner.accept(text);
         if (!tokens.isEmpty()) {
             text("");
@@ -35,13 +35,13 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     }
 
     @Override
-    public void inlineReasoning(int choice, String text, List<WrittenToken> begun) {
-        reader.grow(choice, text, begun);
+    public void inlineReasoning(int choice, String text, List<WrittenToken> newTokens) {
+        reader.onText(choice, text, newTokens);
     }
 
     @Override
     public void text(String text) {
-        reader.grow(number, text, tokens);
+        reader.onText(choiceIndex, text, tokens);
         tokens = List.of();
     }
 
@@ -49,7 +49,7 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     public void call(String name, String arguments) {
         String random = UUID.randomUUID().toString().replace("-", "");
         String id = shortIds ? random.substring(0, CallFormat.ID.length()) : "call_" + random;
-        call(number, new AnswerFormat.Call(scanner.calls() - 1, id, name, arguments));
+        call(choiceIndex, new AnswerFormat.Call(scanner.calls() - 1, id, name, arguments));
     }
 
     @Override
@@ -68,9 +68,9 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     }
 
     @Override
-    public void end(int choice, String why) {
-        scanner.end(why.equals("stop"));
-        reader.end(choice, scanner.isFull() || (scanner.calls() > 0 && why.equals("stop")) ? reason : why);
+    public void end(int choice, String finishReason) {
+        scanner.end(finishReason.equals("stop"));
+        reader.end(choice, scanner.isFull() || (scanner.calls() > 0 && finishReason.equals("stop")) ? callFinishReason : finishReason);
     }
 
     @Override

@@ -23,37 +23,37 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     @Override
     public ObjectNode opening(int choice) {
         ObjectNode body = empty();
-        ObjectNode one = body.withArray("choices").addObject().put("index", choice);
-        one.putObject("delta").put("role", "assistant").put("content", "");
-        one.putNull("logprobs").putNull("finish_reason");
+        ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
+        choiceNode.putObject("delta").put("role", "assistant").put("content", "");
+        choiceNode.putNull("logprobs").putNull("finish_reason");
         return body;
     }
 
     @Override
-    public ObjectNode piece(int choice, String text, List<WrittenToken> tokens) {
+    public ObjectNode delta(int choice, String text, List<WrittenToken> tokens) {
         ObjectNode body = empty();
-        ObjectNode one = body.withArray("choices").addObject().put("index", choice);
-        one.putObject("delta").put("content", text);
-        probabilities(one, tokens);
-        one.putNull("finish_reason");
+        ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
+        choiceNode.putObject("delta").put("content", text);
+        addLogprobs(choiceNode, tokens);
+        choiceNode.putNull("finish_reason");
         return body;
     }
 
     @Override
     public ObjectNode reasoning(int choice, String text) {
         ObjectNode body = empty();
-        ObjectNode one = body.withArray("choices").addObject().put("index", choice);
-        one.putObject("delta").put("reasoning_content", text);
-        one.putNull("logprobs").putNull("finish_reason");
+        ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
+        choiceNode.putObject("delta").put("reasoning_content", text);
+        choiceNode.putNull("logprobs").putNull("finish_reason");
         return body;
     }
 
     @Override
     public ObjectNode call(int choice, Call call) {
         ObjectNode body = empty();
-        ObjectNode one = body.withArray("choices").addObject().put("index", choice);
-        add(call, one.putObject("delta"), true);
-        one.putNull("logprobs").putNull("finish_reason");
+        ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
+        add(call, choiceNode.putObject("delta"), true);
+        choiceNode.putNull("logprobs").putNull("finish_reason");
         return body;
     }
 
@@ -73,19 +73,19 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     @Override
     public ObjectNode end(int choice, String reason) {
         ObjectNode body = empty();
-        ObjectNode one = body.withArray("choices").addObject().put("index", choice);
-        one.putObject("delta");
-        one.putNull("logprobs").put("finish_reason", reason);
+        ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
+        choiceNode.putObject("delta");
+        choiceNode.putNull("logprobs").put("finish_reason", reason);
         return body;
     }
 
     @Override
-    public ObjectNode whole(List<Text> texts) {
+    public ObjectNode response(List<Text> choices) {
         ObjectNode body = AnswerFormat.envelope(id, "chat.completion", created, model);
-        for (int i = 0; i < texts.size(); i++) {
-            Text text = texts.get(i);
-            ObjectNode one = body.withArray("choices").addObject().put("index", i);
-            ObjectNode message = one.putObject("message")
+        for (int i = 0; i < choices.size(); i++) {
+            Text text = choices.get(i);
+            ObjectNode choiceNode = body.withArray("choices").addObject().put("index", i);
+            ObjectNode message = choiceNode.putObject("message")
                     .put("role", "assistant")
                     .put("content", text.text().isEmpty() && !text.calls().isEmpty() ? null : text.text())
                     .putNull("refusal");
@@ -93,30 +93,30 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
                 message.put("reasoning_content", text.reasoning());
             }
             text.calls().forEach(call -> add(call, message, false));
-            probabilities(one, text.tokens());
-            one.put("finish_reason", text.reason());
+            addLogprobs(choiceNode, text.tokens());
+            choiceNode.put("finish_reason", text.finishReason());
         }
         return body;
     }
 
-    private void probabilities(ObjectNode choice, List<WrittenToken> tokens) {
+    private void addLogprobs(ObjectNode choice, List<WrittenToken> tokens) {
         if (!thoughts) {
             choice.putNull("logprobs");
             return;
         }
         ArrayNode content = choice.putObject("logprobs").putArray("content");
         for (WrittenToken token : tokens) {
-            TopLogProbs thought = token.thought().orElseThrow();
-            ObjectNode entry = token(content.addObject(), token.id(), thought.logProb());
-            ArrayNode others = entry.putArray("top_logprobs");
-            for (int i = 0; i < thought.ids().length; i++) {
-                token(others.addObject(), thought.ids()[i], thought.logProbs()[i]);
+            TopLogProbs logprobs = token.logprobs().orElseThrow();
+            ObjectNode entry = token(content.addObject(), token.id(), logprobs.logProb());
+            ArrayNode topLogprobs = entry.putArray("top_logprobs");
+            for (int i = 0; i < logprobs.ids().length; i++) {
+                token(topLogprobs.addObject(), logprobs.ids()[i], logprobs.logProbs()[i]);
             }
         }
     }
 
     private ObjectNode token(ObjectNode into, int id, double logProb) {
-        into.put("token", labels.of(id)).put("logprob", Math.max(CompletionFormat.LEAST, logProb));
+        into.put("token", labels.of(id)).put("logprob", Math.max(CompletionFormat.MIN_LOGPROB, logProb));
         ArrayNode bytes = into.putArray("bytes");
         for (byte value : labels.bytes(id)) {
             bytes.add(value & 0xFF);

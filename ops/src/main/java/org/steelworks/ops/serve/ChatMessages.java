@@ -14,42 +14,42 @@ final class ChatMessages {
     private static final Set<String> ROLES = Set.of("system", "user", "assistant", "tool");
     private static final Map<String, String> ALIASES = Map.of("developer", "system", "function", "tool");
     private static final Set<String> TEXT_PARTS = Set.of("text", "input_text", "output_text");
-    private static final Set<String> NOTHING = Set.of("[]", "{}", "false");
+    private static final Set<String> EMPTY_VALUES = Set.of("[]", "{}", "false");
     private static final String TEXT_ONLY = "models accept only text input";
 
     private ChatMessages() {}
 
     static List<ChatMessage> of(Fields fields) {
-        JsonNode given = fields.node("messages")
+        JsonNode value = fields.node("messages")
                 .filter(JsonNode::isArray)
                 .orElseThrow(() -> ApiError.invalid(
                         "messages", "messages must be a list such as [{\"role\":\"user\",\"content\":\"…\"}]"));
-        if (given.isEmpty()) {
+        if (value.isEmpty()) {
             throw ApiError.invalid("messages", "messages is empty: give at least one");
         }
         List<ChatMessage> messages = new ArrayList<>();
-        for (int i = 0; i < given.size(); i++) {
-            messages.add(message(Fields.inside(given.get(i), "messages[" + i + "]")));
+        for (int i = 0; i < value.size(); i++) {
+            messages.add(message(Fields.nested(value.get(i), "messages[" + i + "]")));
         }
         return messages;
     }
 
     private static ChatMessage message(Fields fields) {
-        String named = fields.text("role").orElse("");
-        String role = ALIASES.getOrDefault(named, named);
+        String rawRole = fields.text("role").orElse("");
+        String role = ALIASES.getOrDefault(rawRole, rawRole);
         if (!ROLES.contains(role)) {
             throw ApiError.invalid(
-                    fields.at("role"),
-                    fields.at("role") + " must be system, user, assistant or tool, not '" + role + "'");
+                    fields.path("role"),
+                    fields.path("role") + " must be system, user, assistant or tool, not '" + role + "'");
         }
-        fields.refuse("images", TEXT_ONLY, NOTHING)
-                .refuse("audio", TEXT_ONLY, NOTHING)
-                .refuse("prefix", "an answer is always a new message", NOTHING)
-                .refuse("partial", "an answer is always a new message", NOTHING);
+        fields.refuse("images", TEXT_ONLY, EMPTY_VALUES)
+                .refuse("audio", TEXT_ONLY, EMPTY_VALUES)
+                .refuse("prefix", "an answer is always a new message", EMPTY_VALUES)
+                .refuse("partial", "an answer is always a new message", EMPTY_VALUES);
         List<ToolCall> calls = calls(fields);
         if (!calls.isEmpty() && !role.equals("assistant")) {
             throw ApiError.invalid(
-                    fields.at("tool_calls"), fields.at("tool_calls") + " is only for the role assistant");
+                    fields.path("tool_calls"), fields.path("tool_calls") + " is only for the role assistant");
         }
         return new ChatMessage(
                 role,
@@ -73,13 +73,13 @@ final class ChatMessages {
     }
 
     private static String content(Fields fields, String role) {
-        String place = fields.at("content");
+        String path = fields.path("content");
         JsonNode content = fields.node("content").orElse(null);
         if (content == null) {
             if (role.equals("assistant") || role.equals("tool")) {
                 return "";
             }
-            throw ApiError.invalid(place, place + " is missing");
+            throw ApiError.invalid(path, path + " is missing");
         }
         if (content.isTextual()) {
             return content.textValue();
@@ -90,12 +90,12 @@ final class ChatMessages {
             return content.toString();
         }
         if (!content.isArray()) {
-            throw ApiError.invalid(place, place + " must be a string, not " + Fields.kind(content));
+            throw ApiError.invalid(path, path + " must be a string, not " + Fields.describe(content));
         }
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < content.size(); i++) {
             JsonNode part = content.get(i);
-            text.append(part.isTextual() ? part.textValue() : part(Fields.inside(part, place + "[" + i + "]")));
+            text.append(part.isTextual() ? part.textValue() : part(Fields.nested(part, path + "[" + i + "]")));
         }
         return text.toString();
     }
@@ -106,7 +106,7 @@ final class ChatMessages {
             return part.text("refusal").orElse("");
         }
         if (!TEXT_PARTS.contains(type)) {
-            throw ApiError.unsupported(part.at("type"), part.at("type") + " must be text: " + TEXT_ONLY);
+            throw ApiError.unsupported(part.path("type"), part.path("type") + " must be text: " + TEXT_ONLY);
         }
         return part.text("text").orElse("");
     }
@@ -124,9 +124,9 @@ final class ChatMessages {
     /** Arguments that are not JSON stay a string, as in fine-tuning. */
     private static ToolCall call(Fields function, String id) {
         JsonNode arguments = function.node("arguments")
-                .filter(given -> !given.isTextual() || !given.textValue().isBlank())
-                .map(given ->
-                        given.isTextual() ? Fields.parse(given.textValue()).orElse(given) : given)
+                .filter(value -> !value.isTextual() || !value.textValue().isBlank())
+                .map(value ->
+                        value.isTextual() ? Fields.parse(value.textValue()).orElse(value) : value)
                 .orElseGet(JsonNodeFactory.instance::objectNode);
         return new ToolCall(function.name(), arguments, id);
     }

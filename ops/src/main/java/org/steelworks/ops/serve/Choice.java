@@ -24,11 +24,11 @@ final class Choice implements WritingListener {
         /**
          * Receives a text delta. {@code tokens} are the unreported tokens that start within the text emitted so far.
          */
-        void grow(int choice, String text, List<WrittenToken> tokens);
+        void onText(int choice, String text, List<WrittenToken> tokens);
 
         /** Receives a reasoning delta that stays in the content. */
         default void inlineReasoning(int choice, String text, List<WrittenToken> tokens) {
-            grow(choice, text, tokens);
+            onText(choice, text, tokens);
         }
 
         /** Receives a reasoning delta that is returned separately from the content. */
@@ -48,23 +48,23 @@ final class Choice implements WritingListener {
         void fail(RuntimeException cause);
     }
 
-    private final int number;
+    private final int index;
     private final Tokenizer tokenizer;
     private final Set<Integer> stopIds;
     private final Set<Integer> tagIds;
-    private final boolean thoughts;
+    private final boolean includeLogprobs;
     private final Reader reader;
     private final TokenText text;
     private final StopText stops;
     /** Null if reasoning is treated like any other text. */
     private final ReasoningScanner reasoning;
 
-    private final boolean separate;
-    private final List<WrittenToken> waiting = new ArrayList<>();
+    private final boolean separateReasoning;
+    private final List<WrittenToken> pendingTokens = new ArrayList<>();
     /** The number of code points decoded so far, including those not yet emitted. */
-    private int length;
+    private int decodedLength;
 
-    private int given;
+    private int emittedLength;
     private int tokens;
     /** Characters of inline reasoning that have not been passed on yet. */
     private int pendingReasoning;
@@ -73,30 +73,30 @@ final class Choice implements WritingListener {
      * @param text the incremental decoder
      * @param stopIds tokens that end the choice and produce no text
      * @param tagIds special tokens that keep their text, because they mark tool calls or reasoning
-     * @param thoughts whether to report per-token logprobs
+     * @param includeLogprobs whether to report per-token logprobs
      * @param options empty if reasoning is treated like any other text
      */
     Choice(
-            int number,
+            int index,
             Tokenizer tokenizer,
             TokenText text,
             Set<Integer> stopIds,
             Set<Integer> tagIds,
             List<String> stops,
-            boolean thoughts,
+            boolean includeLogprobs,
             Optional<ReasoningOptions> options,
             Reader reader) {
-        this.number = number;
+        this.index = index;
         this.tokenizer = tokenizer;
         this.stopIds = stopIds;
         this.tagIds = tagIds;
-        this.thoughts = thoughts;
+        this.includeLogprobs = includeLogprobs;
         this.reader = reader;
         this.text = text;
         this.stops = new StopText(stops);
         this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.startsInside()))
                 .orElse(null);
-        this.separate = options.filter(ReasoningOptions::separate).isPresent();
+        this.separateReasoning = options.filter(ReasoningOptions::separate).isPresent();
     }
 
     /**
@@ -105,39 +105,39 @@ final class Choice implements WritingListener {
      * @param scores the logprobs of every prompt token but the first, or empty if they were not requested
      */
     void echo(int[] prompt, List<TopLogProbs> scores) {
-        TokenText spelled = new TokenText(tokenizer, false);
+        TokenText promptDecoder = new TokenText(tokenizer, false);
         int bos = tokenizer.promptStartIn(prompt);
-        StringBuilder all = new StringBuilder();
+        StringBuilder promptText = new StringBuilder();
         for (int i = 0; i < prompt.length; i++) {
-            if (thoughts) {
-                waiting.add(new WrittenToken(
-                        prompt[i], length, i == 0 ? Optional.empty() : Optional.of(scores.get(i - 1))));
+            if (includeLogprobs) {
+                pendingTokens.add(new WrittenToken(
+                        prompt[i], decodedLength, i == 0 ? Optional.empty() : Optional.of(scores.get(i - 1))));
             }
-            String piece = i < bos ? "" : spelled.add(prompt[i]);
-            all.append(piece);
-            length += codePoints(piece);
+            String piece = i < bos ? "" : promptDecoder.add(prompt[i]);
+            promptText.append(piece);
+            decodedLength += codePoints(piece);
         }
-        String rest = spelled.end();
-        length += codePoints(rest);
-        give(all.append(rest).toString(), token -> true);
+        String rest = promptDecoder.flush();
+        decodedLength += codePoints(rest);
+        emit(promptText.append(rest).toString(), token -> true);
     }
 
     @Override
     public boolean onToken(Completion.Token token) {
         tokens++;
-        if (thoughts) {
-            waiting.add(new WrittenToken(token.id(), length, token.alternatives()));
+        if (includeLogprobs) {
+            pendingTokens.add(new WrittenToken(token.id(), decodedLength, token.alternatives()));
         }
         if (tagIds.contains(token.id())) {
-            write(text.end() + new String(tokenizer.bytes(token.id()), StandardCharsets.UTF_8));
+            append(text.flush() + new String(tokenizer.bytes(token.id()), StandardCharsets.UTF_8));
         } else if (!stopIds.contains(token.id())) {
-            write(text.add(token.id()));
+            append(text.add(token.id()));
         }
         return !stops.found() && reader.wantsMore();
     }
 
-    private void write(String piece) {
-        length += codePoints(piece);
+    private void append(String piece) {
+        decodedLength += codePoints(piece);
         if (reasoning == null) {
             content(piece);
         } else {
@@ -146,10 +146,10 @@ final class Choice implements WritingListener {
     }
 
     private void route(ReasoningScanner.Parts parts) {
-        if (separate) {
+        if (separateReasoning) {
             skip(codePoints(parts.block() + parts.gap()));
             if (!parts.reasoning().isEmpty()) {
-                reader.reasoning(number, parts.reasoning());
+                reader.reasoning(index, parts.reasoning());
             }
             content(parts.answer());
             return;
@@ -161,46 +161,46 @@ final class Choice implements WritingListener {
                 block = block.replace(tag, "");
             }
         }
-        given += parts.block().length() - block.length();
+        emittedLength += parts.block().length() - block.length();
         pendingReasoning += block.length();
         content(block + parts.gap() + parts.answer());
     }
 
     /** Omits code points from the text, together with the tokens that end within them. */
     private void skip(int count) {
-        given += count;
+        emittedLength += count;
         while (count > 0
-                && !waiting.isEmpty()
-                && (waiting.size() > 1 ? waiting.get(1).offset() : length) <= given
-                && waiting.get(0).offset() < given) {
-            waiting.remove(0);
+                && !pendingTokens.isEmpty()
+                && (pendingTokens.size() > 1 ? pendingTokens.get(1).offset() : decodedLength) <= emittedLength
+                && pendingTokens.get(0).offset() < emittedLength) {
+            pendingTokens.remove(0);
         }
     }
 
     private void content(String piece) {
         if (!piece.isEmpty()) {
-            String certain = stops.accept(piece);
-            int end = given + codePoints(certain);
-            give(certain, token -> token.offset() < end);
+            String safeText = stops.accept(piece);
+            int end = emittedLength + codePoints(safeText);
+            emit(safeText, token -> token.offset() < end);
         }
     }
 
-    private void give(String piece, Predicate<WrittenToken> belongs) {
-        given += codePoints(piece);
+    private void emit(String piece, Predicate<WrittenToken> isCovered) {
+        emittedLength += codePoints(piece);
         int count = 0;
-        while (count < waiting.size() && belongs.test(waiting.get(count))) {
+        while (count < pendingTokens.size() && isCovered.test(pendingTokens.get(count))) {
             count++;
         }
-        List<WrittenToken> begun = List.copyOf(waiting.subList(0, count));
-        waiting.subList(0, count).clear();
+        List<WrittenToken> emittedTokens = List.copyOf(pendingTokens.subList(0, count));
+        pendingTokens.subList(0, count).clear();
         int inline = Math.min(pendingReasoning, piece.length());
         if (inline > 0) {
             pendingReasoning -= inline;
-            reader.inlineReasoning(number, piece.substring(0, inline), begun);
-            begun = List.of();
+            reader.inlineReasoning(index, piece.substring(0, inline), emittedTokens);
+            emittedTokens = List.of();
         }
-        if (inline < piece.length() || !begun.isEmpty()) {
-            reader.grow(number, piece.substring(inline), begun);
+        if (inline < piece.length() || !emittedTokens.isEmpty()) {
+            reader.onText(index, piece.substring(inline), emittedTokens);
         }
     }
 
@@ -211,15 +211,15 @@ final class Choice implements WritingListener {
     @Override
     public void onEnd(Completion.End end) {
         if (!stops.found()) {
-            write(text.end());
+            append(text.flush());
         }
         if (!stops.found() && reasoning != null) {
             route(reasoning.end());
         }
         if (!stops.found()) {
-            give(stops.end(), token -> true);
+            emit(stops.end(), token -> true);
         }
-        reader.end(number, stops.found() || end == Completion.End.STOP_TOKEN ? "stop" : "length");
+        reader.end(index, stops.found() || end == Completion.End.STOP_TOKEN ? "stop" : "length");
     }
 
     @Override

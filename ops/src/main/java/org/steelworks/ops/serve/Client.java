@@ -6,14 +6,14 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /** Tracks whether the client of a connection has disconnected. */
 final class Client {
-    private volatile boolean gone;
+    private volatile boolean disconnected;
     private volatile boolean endsWithBody;
 
     /**
      * Notes a request and returns it. If the connection's last request has a body that arrives after its headers, Pekko HTTP
      * ends the stream of requests with that body, although the client still waits.
      */
-    HttpRequest sent(HttpRequest request) {
+    HttpRequest onRequest(HttpRequest request) {
         boolean last = request.protocol().equals(HttpProtocols.HTTP_1_0)
                 || request.getHeader("Connection")
                         .filter(header ->
@@ -25,10 +25,10 @@ final class Client {
 
     /** The connection's stream of requests has ended. */
     void requestsEnded(boolean failed) {
-        gone = failed || !endsWithBody;
+        disconnected = failed || !endsWithBody;
     }
 
-    boolean gone() {
-        return gone;
+    boolean disconnected() {
+        return disconnected;
     }
 }

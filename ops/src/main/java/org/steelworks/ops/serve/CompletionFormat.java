@@ -14,7 +14,7 @@ import org.steelworks.gpu.generate.TopLogProbs;
 record CompletionFormat(String id, long created, String model, TokenLabels labels, boolean thoughts)
         implements AnswerFormat {
     /** The floor for logprobs, because JSON cannot represent negative infinity. */
-    static final double LEAST = -9999;
+    static final double MIN_LOGPROB = -9999;
 
     @Override
     public ObjectNode opening(int choice) {
@@ -22,7 +22,7 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
     }
 
     @Override
-    public ObjectNode piece(int choice, String text, List<WrittenToken> tokens) {
+    public ObjectNode delta(int choice, String text, List<WrittenToken> tokens) {
         ObjectNode body = empty();
         choice(body, choice, text, tokens, null);
         return body;
@@ -41,42 +41,42 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
     }
 
     @Override
-    public ObjectNode whole(List<Text> texts) {
+    public ObjectNode response(List<Text> choices) {
         ObjectNode body = empty();
-        for (int i = 0; i < texts.size(); i++) {
-            Text text = texts.get(i);
-            choice(body, i, text.text(), text.tokens(), text.reason());
+        for (int i = 0; i < choices.size(); i++) {
+            Text text = choices.get(i);
+            choice(body, i, text.text(), text.tokens(), text.finishReason());
         }
         return body;
     }
 
-    private void choice(ObjectNode body, int number, String text, List<WrittenToken> tokens, String reason) {
+    private void choice(ObjectNode body, int index, String text, List<WrittenToken> tokens, String reason) {
         ObjectNode choice =
-                body.withArray("choices").addObject().put("index", number).put("text", text);
+                body.withArray("choices").addObject().put("index", index).put("text", text);
         if (thoughts && !tokens.isEmpty()) {
-            probabilities(choice.putObject("logprobs"), tokens);
+            addLogprobs(choice.putObject("logprobs"), tokens);
         } else {
             choice.putNull("logprobs");
         }
         choice.put("finish_reason", reason);
     }
 
-    private void probabilities(ObjectNode into, List<WrittenToken> tokens) {
+    private void addLogprobs(ObjectNode into, List<WrittenToken> tokens) {
         ArrayNode names = into.putArray("tokens");
         ArrayNode chosen = into.putArray("token_logprobs");
-        ArrayNode others = into.putArray("top_logprobs");
+        ArrayNode topLogprobs = into.putArray("top_logprobs");
         ArrayNode offsets = into.putArray("text_offset");
         for (WrittenToken token : tokens) {
             names.add(labels.of(token.id()));
             offsets.add(token.offset());
-            if (token.thought().isEmpty()) {
+            if (token.logprobs().isEmpty()) {
                 chosen.addNull();
-                others.addNull();
+                topLogprobs.addNull();
                 continue;
             }
-            TopLogProbs thought = token.thought().get();
-            chosen.add(Math.max(LEAST, thought.logProb()));
-            others.add(others(token.id(), thought));
+            TopLogProbs logprobs = token.logprobs().get();
+            chosen.add(Math.max(MIN_LOGPROB, logprobs.logProb()));
+            topLogprobs.add(topLogprobs(token.id(), logprobs));
         }
     }
 
@@ -84,21 +84,21 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
      * Returns the top logprobs keyed by token text, most likely first. Always includes the chosen token. A token whose
      * text is already taken is keyed as {@code token_id:N}.
      */
-    private ObjectNode others(int id, TopLogProbs thought) {
-        ObjectNode named = JsonNodeFactory.instance.objectNode();
+    private ObjectNode topLogprobs(int id, TopLogProbs logprobs) {
+        ObjectNode byText = JsonNodeFactory.instance.objectNode();
         boolean listed = false;
-        for (int i = 0; i < thought.ids().length; i++) {
-            put(named, thought.ids()[i], thought.logProbs()[i]);
-            listed |= thought.ids()[i] == id;
+        for (int i = 0; i < logprobs.ids().length; i++) {
+            put(byText, logprobs.ids()[i], logprobs.logProbs()[i]);
+            listed |= logprobs.ids()[i] == id;
         }
         if (!listed) {
-            put(named, id, thought.logProb());
+            put(byText, id, logprobs.logProb());
         }
-        return named;
+        return byText;
     }
 
-    private void put(ObjectNode named, int id, double logProb) {
+    private void put(ObjectNode byText, int id, double logProb) {
         String name = labels.of(id);
-        named.put(named.has(name) ? "token_id:" + id : name, Math.max(LEAST, logProb));
+        byText.put(byText.has(name) ? "token_id:" + id : name, Math.max(MIN_LOGPROB, logProb));
     }
 }

@@ -24,19 +24,19 @@ import org.steelworks.ops.node.http.Answers;
 /**
  * Runs a completion request and returns the result as one JSON response or as server-sent events.
  *
- * @param open counts the requests in progress
+ * @param inFlight counts the requests in progress
  */
-record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAnswers open) {
+record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAnswers inFlight) {
     private static final ContentType EVENTS = MediaTypes.TEXT_EVENT_STREAM.toContentType();
-    private static final ByteString STILL_HERE = ByteString.fromString(": still here\n\n");
+    private static final ByteString KEEP_ALIVE = ByteString.fromString(": still here\n\n");
     private static final Duration HEARTBEAT = Duration.ofSeconds(15);
     /**
      * Extra queue capacity per choice for events other than tokens: opening, end, end of reasoning, held-back text and
      * request-level events.
      */
-    private static final int MORE_EVENTS = 12;
+    private static final int EXTRA_EVENTS = 12;
 
-    private static final int MOST_EVENTS = 1 << 24;
+    private static final int MAX_EVENTS = 1 << 24;
 
     /**
      * A parsed request and its response format.
@@ -46,60 +46,60 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
     record Job(GenerationRequest order, Set<Integer> stops, AnswerFormat format) {}
 
     /** Generates the response, and releases the model lease when it completes or fails. */
-    CompletionStage<HttpResponse> write(ModelRegistry.Lease lease, Client client, Function<ServedModel, Job> wanted) {
-        open.begin();
-        AtomicBoolean over = new AtomicBoolean();
-        Runnable ended = () -> {
-            if (over.compareAndSet(false, true)) {
+    CompletionStage<HttpResponse> handle(ModelRegistry.Lease lease, Client client, Function<ServedModel, Job> jobFactory) {
+        inFlight.begin();
+        AtomicBoolean released = new AtomicBoolean();
+        Runnable release = () -> {
+            if (released.compareAndSet(false, true)) {
                 lease.close();
-                open.end();
+                inFlight.end();
             }
         };
         try {
-            Job job = wanted.apply(lease.model());
-            Answer answer = new Answer(lease.model(), job.order, job.stops, client::gone);
-            return job.order.wishes().stream() ? streamed(job, answer, client, ended) : whole(job, answer, ended);
+            Job job = jobFactory.apply(lease.model());
+            Answer answer = new Answer(lease.model(), job.order, job.stops, client::disconnected);
+            return job.order.wishes().stream() ? respondStreaming(job, answer, client, release) : respondBuffered(job, answer, release);
         } catch (RuntimeException e) {
-            ended.run();
+            release.run();
             throw e;
         }
     }
 
-    private CompletionStage<HttpResponse> whole(Job job, Answer answer, Runnable ended) {
-        WholeAnswer texts = new WholeAnswer(job.order.answers());
-        Timing timing = new Timing(texts);
+    private CompletionStage<HttpResponse> respondBuffered(Job job, Answer answer, Runnable release) {
+        WholeAnswer collector = new WholeAnswer(job.order.choiceCount());
+        Timing timing = new Timing(collector);
         answer.begin(timing);
-        return texts.done()
+        return collector.done()
                 .whenComplete((done, failure) -> {
-                    answer.end();
-                    timing.tell(metrics, job.order.promptTokens(), answer.tokens());
-                    ended.run();
+                    answer.cancel();
+                    timing.recordMetrics(metrics, job.order.promptTokens(), answer.tokens());
+                    release.run();
                 })
-                .thenApply(all -> {
-                    ObjectNode body = job.format.whole(all);
+                .thenApply(choices -> {
+                    ObjectNode body = job.format.response(choices);
                     answer.usage(body);
                     return Answers.json(200, body);
                 });
     }
 
-    private CompletionStage<HttpResponse> streamed(Job job, Answer answer, Client client, Runnable ended) {
+    private CompletionStage<HttpResponse> respondStreaming(Job job, Answer answer, Client client, Runnable release) {
         // the token that completes a call may bring the call and text on both sides of it
         int perToken = job.order.tools().callable().isEmpty() ? 1 : 3;
         long events = job.order.mostTokens().stream()
-                        .mapToLong(most -> (long) perToken * most + MORE_EVENTS)
+                        .mapToLong(maxTokens -> (long) perToken * maxTokens + EXTRA_EVENTS)
                         .sum()
                 * job.order.wishes().choices();
         Pair<BoundedSourceQueue<ByteString>, Source<ByteString, NotUsed>> queue =
-                Source.<ByteString>queue((int) Math.min(events, MOST_EVENTS)).preMaterialize(materializer);
+                Source.<ByteString>queue((int) Math.min(events, MAX_EVENTS)).preMaterialize(materializer);
         StreamedAnswer stream = new StreamedAnswer(
-                job.order.answers(),
+                job.order.choiceCount(),
                 job.format,
                 queue.first(),
                 job.order.wishes().usage() ? answer::usage : null,
                 () -> {
                     // If the client disconnects before the first event, the termination callback below never runs.
-                    if (client.gone()) {
-                        ended.run();
+                    if (client.disconnected()) {
+                        release.run();
                     }
                 });
         Timing timing = new Timing(stream);
@@ -111,15 +111,15 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
             throw e;
         }
         Source<ByteString, NotUsed> bytes = queue.second()
-                .keepAlive(HEARTBEAT, () -> STILL_HERE)
-                .watchTermination((nothing, done) -> {
+                .keepAlive(HEARTBEAT, () -> KEEP_ALIVE)
+                .watchTermination((notUsed, done) -> {
                     done.whenComplete((finished, failure) -> {
                         // This also runs when the client disconnects, and cancels the remaining generation.
-                        answer.end();
-                        timing.tell(metrics, job.order.promptTokens(), answer.tokens());
-                        ended.run();
+                        answer.cancel();
+                        timing.recordMetrics(metrics, job.order.promptTokens(), answer.tokens());
+                        release.run();
                     });
-                    return nothing;
+                    return notUsed;
                 });
         return CompletableFuture.completedFuture(HttpResponse.create()
                 .withEntity(HttpEntities.createChunked(EVENTS, bytes))

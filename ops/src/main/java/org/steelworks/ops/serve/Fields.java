@@ -16,14 +16,14 @@ import java.util.stream.IntStream;
 
 /**
  * Typed, validated access to a request's JSON fields. A null field counts as absent. Reads are tracked, so that
- * {@link #refuseOthers} can reject unknown fields by name.
+ * {@link #rejectUnknown} can reject unknown fields by name.
  */
 final class Fields {
-    private static final int DEEPEST = 64;
+    private static final int MAX_DEPTH = 64;
     private static final Set<String> EMPTY = Set.of("{}", "false", "\"none\"", "\"auto\"", "\"text\"");
     private static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
-                            .maxNestingDepth(DEEPEST)
+                            .maxNestingDepth(MAX_DEPTH)
                             .build())
                     .build())
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
@@ -31,19 +31,19 @@ final class Fields {
             .build();
 
     private final JsonNode object;
-    private final String place;
+    private final String pathPrefix;
     private final Set<String> known = new HashSet<>();
 
-    private Fields(JsonNode object, String place) {
+    private Fields(JsonNode object, String pathPrefix) {
         this.object = object;
-        this.place = place;
+        this.pathPrefix = pathPrefix;
     }
 
     static Fields of(byte[] body) {
         try {
-            JsonNode read = JSON.readTree(body);
-            if (read != null && read.isObject()) {
-                return new Fields(read, "");
+            JsonNode root = JSON.readTree(body);
+            if (root != null && root.isObject()) {
+                return new Fields(root, "");
             }
         } catch (IOException e) {
             throw ApiError.invalid(null, "the body is not valid JSON: " + firstLine(e.getMessage()));
@@ -62,9 +62,9 @@ final class Fields {
      *
      * @param name its path in the request, such as {@code messages[2]}
      */
-    static Fields inside(JsonNode node, String name) {
+    static Fields nested(JsonNode node, String name) {
         if (!node.isObject()) {
-            throw ApiError.invalid(name, name + " must be an object, not " + kind(node));
+            throw ApiError.invalid(name, name + " must be an object, not " + describe(node));
         }
         return new Fields(node, name + ".");
     }
@@ -80,7 +80,7 @@ final class Fields {
 
     /** The fields of an object that must be present. */
     Fields object(String name) {
-        return inside(node(name).orElseThrow(() -> ApiError.invalid(at(name), at(name) + " is missing")), at(name));
+        return nested(node(name).orElseThrow(() -> ApiError.invalid(path(name), path(name) + " is missing")), path(name));
     }
 
     /**
@@ -89,13 +89,13 @@ final class Fields {
      */
     List<Fields> objects(String name) {
         JsonNode list = node(name)
-                .filter(given -> given.isArray() || !EMPTY.contains(given.toString()))
+                .filter(value -> value.isArray() || !EMPTY.contains(value.toString()))
                 .orElseGet(JSON::createArrayNode);
         if (!list.isArray()) {
-            throw ApiError.invalid(at(name), at(name) + " must be a list, not " + kind(list));
+            throw ApiError.invalid(path(name), path(name) + " must be a list, not " + describe(list));
         }
         return IntStream.range(0, list.size())
-                .mapToObj(i -> inside(list.get(i), at(name) + "[" + i + "]"))
+                .mapToObj(i -> nested(list.get(i), path(name) + "[" + i + "]"))
                 .toList();
     }
 
@@ -103,7 +103,7 @@ final class Fields {
     String name() {
         return text("name")
                 .filter(name -> !name.isBlank())
-                .orElseThrow(() -> ApiError.invalid(at("name"), at("name") + " is missing: give the function's name"));
+                .orElseThrow(() -> ApiError.invalid(path("name"), path("name") + " is missing: give the function's name"));
     }
 
     /** The whole object. */
@@ -112,8 +112,8 @@ final class Fields {
     }
 
     /** Returns a field's full path in the request. */
-    String at(String name) {
-        return place + name;
+    String path(String name) {
+        return pathPrefix + name;
     }
 
     /** Returns a field's raw value, or empty if it is absent or null. */
@@ -125,7 +125,7 @@ final class Fields {
     Optional<String> text(String name) {
         return node(name).map(node -> {
             if (!node.isTextual()) {
-                throw ApiError.invalid(at(name), at(name) + " must be a string, not " + kind(node));
+                throw ApiError.invalid(path(name), path(name) + " must be a string, not " + describe(node));
             }
             return node.textValue();
         });
@@ -135,37 +135,37 @@ final class Fields {
         return node(name)
                 .map(node -> {
                     if (!node.isBoolean()) {
-                        throw ApiError.invalid(at(name), at(name) + " must be true or false, not " + kind(node));
+                        throw ApiError.invalid(path(name), path(name) + " must be true or false, not " + describe(node));
                     }
                     return node.booleanValue();
                 })
                 .orElse(false);
     }
 
-    Optional<Double> number(String name, double least, double most) {
+    Optional<Double> number(String name, double min, double max) {
         return node(name).map(node -> {
             double value = node.isNumber() ? node.doubleValue() : Double.NaN;
-            if (!(value >= least && value <= most)) {
-                throw outside(name, "a number", node, plain(least), plain(most));
+            if (!(value >= min && value <= max)) {
+                throw outOfRange(name, "a number", node, plain(min), plain(max));
             }
             return value;
         });
     }
 
-    Optional<Long> whole(String name, long least, long most) {
+    Optional<Long> integer(String name, long min, long max) {
         return node(name).map(node -> {
-            boolean whole = node.isIntegralNumber()
+            boolean integral = node.isIntegralNumber()
                     || (node.isNumber() && node.doubleValue() == StrictMath.rint(node.doubleValue()));
-            if (!whole || !node.canConvertToLong() || node.longValue() < least || node.longValue() > most) {
-                throw outside(name, "a whole number", node, Long.toString(least), Long.toString(most));
+            if (!integral || !node.canConvertToLong() || node.longValue() < min || node.longValue() > max) {
+                throw outOfRange(name, "a whole number", node, Long.toString(min), Long.toString(max));
             }
             return node.longValue();
         });
     }
 
-    private ApiError outside(String name, String what, JsonNode node, String least, String most) {
+    private ApiError outOfRange(String name, String expectedType, JsonNode node, String min, String max) {
         return ApiError.invalid(
-                at(name), at(name) + " must be " + what + " from " + least + " to " + most + ", not " + kind(node));
+                path(name), path(name) + " must be " + expectedType + " from " + min + " to " + max + ", not " + describe(node));
     }
 
     private static String plain(double value) {
@@ -178,32 +178,32 @@ final class Fields {
         return this;
     }
 
-    /** Rejects an unsupported field unless its value is one of {@code harmless}. */
-    Fields refuse(String name, String why, Set<String> harmless) {
+    /** Rejects an unsupported field unless its value is one of {@code neutralValues}. */
+    Fields refuse(String name, String reason, Set<String> neutralValues) {
         Optional<JsonNode> node = node(name);
         if (node.isPresent()
-                && !harmless.contains(
+                && !neutralValues.contains(
                         node.get().isNumber()
                                 ? plain(node.get().doubleValue())
                                 : node.get().toString())) {
-            throw ApiError.unsupported(at(name), at(name) + " is not supported: " + why);
+            throw ApiError.unsupported(path(name), path(name) + " is not supported: " + reason);
         }
         return this;
     }
 
     /** Rejects any non-null field that has not been read or ignored. */
-    void refuseOthers() {
+    void rejectUnknown() {
         for (Iterator<String> names = object.fieldNames(); names.hasNext(); ) {
             String name = names.next();
             if (!known.contains(name) && !object.get(name).isNull()) {
                 throw ApiError.unsupported(
-                        at(name), at(name) + " is not supported: omit it; /openapi.json lists the supported fields");
+                        path(name), path(name) + " is not supported: omit it; /openapi.json lists the supported fields");
             }
         }
     }
 
     /** Describes a value briefly for an error message. */
-    static String kind(JsonNode node) {
+    static String describe(JsonNode node) {
         return switch (node.getNodeType()) {
             case ARRAY -> "a list";
             case OBJECT -> "an object";

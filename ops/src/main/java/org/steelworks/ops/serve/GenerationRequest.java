@@ -26,7 +26,7 @@ record GenerationRequest(
         List<Automaton> grammars,
         Optional<ReasoningOptions> reasoning) {
     /** Returns the total number of choices. The choices of one prompt have consecutive indices. */
-    int answers() {
+    int choiceCount() {
         return prompts.size() * wishes.choices();
     }
 

@@ -33,20 +33,20 @@ final class IdleConnection {
         this.materializer = materializer;
     }
 
-    /** The handler of one new connection. The stages that {@code answer} returns must not fail. */
+    /** The handler of one new connection. The stages that {@code respond} returns must not fail. */
     static Flow<HttpRequest, HttpResponse, NotUsed> handler(
-            Function<HttpRequest, CompletionStage<HttpResponse>> answer, Duration limit, Materializer materializer) {
+            Function<HttpRequest, CompletionStage<HttpResponse>> respond, Duration limit, Materializer materializer) {
         IdleConnection connection = new IdleConnection(limit, materializer);
         connection.count(0);
         return Flow.of(HttpRequest.class)
-                .mapAsync(ServeSystemSettings.SIDE_BY_SIDE, request -> {
+                .mapAsync(ServeSystemSettings.PIPELINING_LIMIT, request -> {
                     connection.count(1);
-                    return answer.apply(request).thenApply(connection::watched);
+                    return respond.apply(request).thenApply(connection::watched);
                 })
                 .via(connection.close.flow())
-                .watchTermination((nothing, done) -> {
+                .watchTermination((notUsed, done) -> {
                     done.whenComplete((finished, failure) -> connection.closed());
-                    return nothing;
+                    return notUsed;
                 });
     }
 
@@ -56,9 +56,9 @@ final class IdleConnection {
             return response;
         }
         return response.transformEntityDataBytes(
-                Flow.of(ByteString.class).backpressureTimeout(limit).watchTermination((nothing, done) -> {
+                Flow.of(ByteString.class).backpressureTimeout(limit).watchTermination((notUsed, done) -> {
                     done.whenComplete((finished, failure) -> count(-1));
-                    return nothing;
+                    return notUsed;
                 }));
     }
 

@@ -51,36 +51,36 @@ final class ModelRegistry implements AutoCloseable {
     record Settings(ModelDevice device, long memory, int slots, int waiting) {}
 
     private static final class Shelf {
-        private final Place place;
+        private final Place location;
         private CompletableFuture<ServedModel> model;
         private ServedModel loaded;
         /** The model's memory, excluding weights shared with other models. */
         private long bytes;
 
         private ModelSize.Shared shared;
-        private int users;
+        private int leases;
         private long lastUse;
         /** The newest checkpoint step at load time. Accessed only on the loader thread. */
         private long step;
 
-        private Shelf(Place place) {
-            this.place = place;
+        private Shelf(Place location) {
+            this.location = location;
         }
     }
 
     /** A model that stays loaded until this is closed. */
     final class Lease implements AutoCloseable {
-        private final Shelf shelf;
+        private final Shelf entry;
         private final ServedModel model;
         private boolean closed;
 
-        private Lease(Shelf shelf, ServedModel model) {
-            this.shelf = shelf;
+        private Lease(Shelf entry, ServedModel model) {
+            this.entry = entry;
             this.model = model;
         }
 
         String name() {
-            return shelf.place.name;
+            return entry.location.name;
         }
 
         ServedModel model() {
@@ -92,13 +92,13 @@ final class ModelRegistry implements AutoCloseable {
             synchronized (ModelRegistry.this) {
                 if (!closed) {
                     closed = true;
-                    shelf.users--;
+                    entry.leases--;
                 }
             }
         }
     }
 
-    private final Map<String, Shelf> shelves = new LinkedHashMap<>();
+    private final Map<String, Shelf> entries = new LinkedHashMap<>();
     private final Settings settings;
     /** The GPU's memory before any model was loaded, or empty on a CPU. */
     private final Optional<GpuBudget> gpu;
@@ -107,11 +107,11 @@ final class ModelRegistry implements AutoCloseable {
 
     private final ExecutorService loader =
             Executors.newSingleThreadExecutor(task -> new Thread(task, "steel-model-loader"));
-    private long uses;
+    private long accessCounter;
 
-    /** @param places the models, with unique names; the first is the default */
-    ModelRegistry(List<Place> places, Settings settings) {
-        places.forEach(place -> shelves.put(place.name, new Shelf(place)));
+    /** @param locations the models, with unique names; the first is the default */
+    ModelRegistry(List<Place> locations, Settings settings) {
+        locations.forEach(location -> entries.put(location.name, new Shelf(location)));
         this.settings = settings;
         this.gpu = settings.device.isGpu() ? GpuProbe.find() : Optional.empty();
         this.memory = Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
@@ -119,12 +119,12 @@ final class ModelRegistry implements AutoCloseable {
 
     /** Returns all model names, starting with the default. */
     synchronized List<String> names() {
-        return List.copyOf(shelves.keySet());
+        return List.copyOf(entries.keySet());
     }
 
     /** Returns a model if it is loaded, without taking a lease. */
     synchronized Optional<ServedModel> loaded(String name) {
-        return Optional.ofNullable(shelves.get(name)).map(shelf -> shelf.loaded);
+        return Optional.ofNullable(entries.get(name)).map(entry -> entry.loaded);
     }
 
     /**
@@ -133,26 +133,26 @@ final class ModelRegistry implements AutoCloseable {
      * @param name the model's name, or null for the default
      */
     CompletionStage<Lease> lease(String name) {
-        Shelf shelf;
+        Shelf entry;
         CompletableFuture<ServedModel> model;
         synchronized (this) {
-            shelf = name == null ? shelves.values().iterator().next() : shelves.get(name);
-            if (shelf == null) {
+            entry = name == null ? entries.values().iterator().next() : entries.get(name);
+            if (entry == null) {
                 throw ApiError.noSuchModel("there is no model '" + name + "' here, only "
-                        + String.join(", ", shelves.keySet()) + " (GET /v1/models)");
+                        + String.join(", ", entries.keySet()) + " (GET /v1/models)");
             }
-            shelf.users++;
-            uses++;
-            shelf.lastUse = uses;
-            if (shelf.model == null) {
-                shelf.model = CompletableFuture.supplyAsync(() -> load(shelf), loader);
-            } else if (shelf.users == 1 && shelf.loaded != null) {
-                shelf.model = CompletableFuture.supplyAsync(() -> newest(shelf), loader);
+            entry.leases++;
+            accessCounter++;
+            entry.lastUse = accessCounter;
+            if (entry.model == null) {
+                entry.model = CompletableFuture.supplyAsync(() -> load(entry), loader);
+            } else if (entry.leases == 1 && entry.loaded != null) {
+                entry.model = CompletableFuture.supplyAsync(() -> reloadIfNewer(entry), loader);
             }
-            model = shelf.model;
+            model = entry.model;
         }
         return model.handle((loaded, failure) -> {
-            Lease lease = new Lease(shelf, loaded);
+            Lease lease = new Lease(entry, loaded);
             if (failure == null) {
                 return lease;
             }
@@ -162,65 +162,65 @@ final class ModelRegistry implements AutoCloseable {
     }
 
     /** Reloads an idle model if its run has published a newer checkpoint. */
-    private ServedModel newest(Shelf shelf) {
-        ServedModel old = shelf.loaded;
+    private ServedModel reloadIfNewer(Shelf entry) {
+        ServedModel old = entry.loaded;
         if (old == null) {
-            return load(shelf);
+            return load(entry);
         }
-        long step = newestStep(shelf.place);
-        if (step <= shelf.step) {
+        long step = newestStep(entry.location);
+        if (step <= entry.step) {
             return old;
         }
-        LOG.info("model {} is updated from step {} to step {}", shelf.place.name, shelf.step, step);
+        LOG.info("model {} is updated from step {} to step {}", entry.location.name, entry.step, step);
         old.close();
         synchronized (this) {
-            shelf.loaded = null;
-            shelf.bytes = 0;
+            entry.loaded = null;
+            entry.bytes = 0;
         }
-        return load(shelf);
+        return load(entry);
     }
 
-    private static long newestStep(Place place) {
+    private static long newestStep(Place location) {
         try {
-            return CheckpointLocation.newestStep(place.path).orElse(-1);
+            return CheckpointLocation.newestStep(location.path).orElse(-1);
         } catch (IOException e) {
-            LOG.warn("the checkpoints of {} cannot be listed: {}", place.path, e.toString());
+            LOG.warn("the checkpoints of {} cannot be listed: {}", location.path, e.toString());
             return -1;
         }
     }
 
-    private ServedModel load(Shelf shelf) {
-        Place place = shelf.place;
+    private ServedModel load(Shelf entry) {
+        Place location = entry.location;
         try {
-            shelf.step = newestStep(place);
-            long[] need = new long[1];
-            ModelChoice choice = new ModelChoice(place.path, place.tokenizer, place.base, Thinking.AUTO);
+            entry.step = newestStep(location);
+            long[] requiredBytes = new long[1];
+            ModelChoice choice = new ModelChoice(location.path, location.tokenizer, location.base, Thinking.AUTO);
             ServedModel model = ServedModel.load(choice, settings.device, this::limits, size -> {
-                need[0] = ownBytes(place.name, size);
-                makeRoom(place.name, need[0], size.shared());
+                requiredBytes[0] = unsharedBytes(location.name, size);
+                evictUntilFits(location.name, requiredBytes[0], size.shared());
             });
             synchronized (this) {
-                shelf.loaded = model;
-                shelf.bytes = need[0];
-                shelf.shared = model.size().shared();
+                entry.loaded = model;
+                entry.bytes = requiredBytes[0];
+                entry.shared = model.size().shared();
             }
             if (model.isShortened()) {
                 LOG.warn(
                         "model {} is served with a context of {} tokens; a longer one needs more {}",
-                        place.name,
-                        model.longest(),
+                        location.name,
+                        model.contextLength(),
                         isLimitedByGpu() ? "free GPU memory" : "--memory");
             }
             return model;
         } catch (IOException | RuntimeException | LinkageError e) {
             synchronized (this) {
-                shelf.model = null;
+                entry.model = null;
             }
-            if (e instanceof ApiError known) {
-                throw known;
+            if (e instanceof ApiError apiError) {
+                throw apiError;
             }
-            LOG.warn("model {} at {} cannot be loaded: {}", place.name, place.path, e.toString());
-            throw ApiError.failed("the model " + place.name + " cannot be loaded: " + e.getMessage());
+            LOG.warn("model {} at {} cannot be loaded: {}", location.name, location.path, e.toString());
+            throw ApiError.failed("the model " + location.name + " cannot be loaded: " + e.getMessage());
         }
     }
 
@@ -232,50 +232,50 @@ final class ModelRegistry implements AutoCloseable {
      * Returns a model's memory need, excluding shared weights. Rejects a model that cannot run on the GPU before it
      * evicts others.
      */
-    private long ownBytes(String name, ModelSize size) {
+    private long unsharedBytes(String name, ModelSize size) {
         gpu.flatMap(card -> GpuRoom.refusal(name, size, card, settings.slots, CacheRule.MIN_CONTEXT))
-                .ifPresent(why -> {
-                    throw ApiError.failed(why);
+                .ifPresent(reason -> {
+                    throw ApiError.failed(reason);
                 });
         SharedGenerator.Limits limits = limits(size);
-        long bytes = size.bytes(settings.slots, limits.memory() + limits.remembered())
+        long bytes = size.bytes(settings.slots, limits.memory() + limits.prefixCacheBytes())
                 - size.shared().bytes();
         // a model that fits only with the GPU's reserve gets the whole GPU
         return isLimitedByGpu() ? Math.min(bytes, memory) : bytes;
     }
 
     private SharedGenerator.Limits limits(ModelSize size) {
-        long texts = CacheRule.bytes(size, settings.slots, memory);
-        return new SharedGenerator.Limits(settings.slots, settings.waiting, texts, texts / 2);
+        long cacheBytes = CacheRule.bytes(size, settings.slots, memory);
+        return new SharedGenerator.Limits(settings.slots, settings.waiting, cacheBytes, cacheBytes / 2);
     }
 
-    private void makeRoom(String name, long own, ModelSize.Shared base) {
+    private void evictUntilFits(String name, long unsharedBytes, ModelSize.Shared base) {
         for (; ; ) {
-            Shelf unused;
+            Shelf victim;
             synchronized (this) {
-                Set<ModelSize.Shared> bases = shelves.values().stream()
-                        .filter(shelf -> shelf.loaded != null)
-                        .map(shelf -> shelf.shared)
+                Set<ModelSize.Shared> bases = entries.values().stream()
+                        .filter(entry -> entry.loaded != null)
+                        .map(entry -> entry.shared)
                         .collect(Collectors.toSet());
-                long used = shelves.values().stream()
-                                .mapToLong(shelf -> shelf.bytes)
+                long used = entries.values().stream()
+                                .mapToLong(entry -> entry.bytes)
                                 .sum()
                         + bases.stream().mapToLong(ModelSize.Shared::bytes).sum();
-                long bytes = own + (bases.contains(base) ? 0 : base.bytes());
+                long bytes = unsharedBytes + (bases.contains(base) ? 0 : base.bytes());
                 if (used + bytes <= memory) {
                     return;
                 }
-                unused = shelves.values().stream()
-                        .filter(shelf -> shelf.loaded != null && shelf.users == 0)
-                        .min(Comparator.comparingLong(shelf -> shelf.lastUse))
+                victim = entries.values().stream()
+                        .filter(entry -> entry.loaded != null && entry.leases == 0)
+                        .min(Comparator.comparingLong(entry -> entry.lastUse))
                         .orElseThrow(() -> tooLarge(name, bytes, used));
-                unused.model = null;
+                victim.model = null;
             }
-            LOG.info("model {} is unloaded to make room for {}", unused.place.name, name);
-            unused.loaded.close();
+            LOG.info("model {} is unloaded to make room for {}", victim.location.name, name);
+            victim.loaded.close();
             synchronized (this) {
-                unused.loaded = null;
-                unused.bytes = 0;
+                victim.loaded = null;
+                victim.bytes = 0;
             }
         }
     }
@@ -284,7 +284,7 @@ final class ModelRegistry implements AutoCloseable {
         String sizes = "the model " + name + " needs " + mebibytes(bytes) + " MiB of the server's " + mebibytes(memory);
         return used == 0
                 ? ApiError.failed(sizes + ": start the server with more --memory, or with fewer --slots")
-                : ApiError.notYet(sizes + ", and " + mebibytes(used) + " are in use: try again in a moment");
+                : ApiError.unavailable(sizes + ", and " + mebibytes(used) + " are in use: try again in a moment");
     }
 
     private static long mebibytes(long bytes) {
@@ -297,8 +297,8 @@ final class ModelRegistry implements AutoCloseable {
         loader.shutdown();
         List<ServedModel> models;
         synchronized (this) {
-            models = shelves.values().stream()
-                    .map(shelf -> shelf.loaded)
+            models = entries.values().stream()
+                    .map(entry -> entry.loaded)
                     .filter(model -> model != null)
                     .toList();
         }

@@ -21,9 +21,9 @@ final class OpenAnswers {
     }
 
     /** Waits until no request is in progress or the timeout expires. */
-    synchronized void awaitNone(Duration most) throws InterruptedException {
-        long end = System.nanoTime() + most.toNanos();
-        for (long left = most.toNanos(); open > 0 && left > 0; left = end - System.nanoTime()) {
+    synchronized void awaitNone(Duration timeout) throws InterruptedException {
+        long end = System.nanoTime() + timeout.toNanos();
+        for (long left = timeout.toNanos(); open > 0 && left > 0; left = end - System.nanoTime()) {
             TimeUnit.NANOSECONDS.timedWait(this, left);
         }
     }

@@ -58,11 +58,11 @@ final class RequestAuth {
         if (key.isEmpty()) {
             return;
         }
-        String given = header(request, "Authorization").orElse("");
-        if (given.length() <= BEARER.length() || !given.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+        String authorization = header(request, "Authorization").orElse("");
+        if (authorization.length() <= BEARER.length() || !authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
             throw ApiError.wrongKey("this server needs its key: send Authorization: Bearer KEY");
         }
-        if (!MessageDigest.isEqual(digest(given.substring(BEARER.length()).strip()), key.get())) {
+        if (!MessageDigest.isEqual(digest(authorization.substring(BEARER.length()).strip()), key.get())) {
             throw ApiError.wrongKey("the API key is wrong");
         }
     }

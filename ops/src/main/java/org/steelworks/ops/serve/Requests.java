@@ -17,76 +17,76 @@ import org.steelworks.text.grammar.Grammar;
  * Parses and validates completion requests. Errors name the offending field and are raised before generation starts.
  */
 final class Requests {
-    private static final int MOST_ALTERNATIVES = 20;
-    private static final int MOST_PROMPTS = 1024;
+    private static final int MAX_TOP_LOGPROBS = 20;
+    private static final int MAX_PROMPTS = 1024;
 
     private Requests() {}
 
     /** Parses the body of {@code /v1/completions}. */
     static GenerationRequest completion(Fields fields, ServedModel model) {
-        SamplingParams wishes = SamplingParams.of(fields, model.vocabulary());
-        int alternatives = fields.whole("logprobs", 0, MOST_ALTERNATIVES)
+        SamplingParams sampling = SamplingParams.of(fields, model.vocabulary());
+        int topLogprobs = fields.integer("logprobs", 0, MAX_TOP_LOGPROBS)
                 .map(Long::intValue)
                 .orElse(-1);
         boolean echo = fields.flag("echo");
         List<int[]> prompts = prompts(fields, model);
         fields.refuse("suffix", "models continue a prompt and cannot fill in the middle", Set.of("\"\""))
-                .refuse("best_of", "every completion is returned; use n", allReturned(wishes))
+                .refuse("best_of", "every completion is returned; use n", neutralBestOfValues(sampling))
                 .refuse("response_format", "use /v1/chat/completions", Set.of("{\"type\":\"text\"}"))
-                .refuseOthers();
+                .rejectUnknown();
         // OpenAI's default for this route
-        OptionalLong most = wishes.mostTokens().isPresent() ? wishes.mostTokens() : OptionalLong.of(16);
-        List<Integer> rooms = prompts.stream()
-                .map(prompt -> RoomRule.of(prompt.length, model.longest(), most, "prompt"))
+        OptionalLong requestedTokens = sampling.mostTokens().isPresent() ? sampling.mostTokens() : OptionalLong.of(16);
+        List<Integer> maxTokens = prompts.stream()
+                .map(prompt -> RoomRule.of(prompt.length, model.contextLength(), requestedTokens, "prompt"))
                 .toList();
         return new GenerationRequest(
-                prompts, wishes, alternatives, echo, rooms, false, ToolOptions.NONE, List.of(), Optional.empty());
+                prompts, sampling, topLogprobs, echo, maxTokens, false, ToolOptions.NONE, List.of(), Optional.empty());
     }
 
-    private static Set<String> allReturned(SamplingParams wishes) {
-        return new HashSet<>(List.of("1", Integer.toString(wishes.choices())));
+    private static Set<String> neutralBestOfValues(SamplingParams sampling) {
+        return new HashSet<>(List.of("1", Integer.toString(sampling.choices())));
     }
 
     /** Parses the body of {@code /v1/chat/completions}. */
     static GenerationRequest chat(Fields fields, ServedModel model, ReasoningOutput output) {
-        if (!model.noChat().isEmpty()) {
+        if (!model.chatUnsupportedReason().isEmpty()) {
             throw ApiError.invalid(
-                    "model", "this model does not support chat, only /v1/completions: " + model.noChat());
+                    "model", "this model does not support chat, only /v1/completions: " + model.chatUnsupportedReason());
         }
-        SamplingParams wishes = SamplingParams.of(fields, model.vocabulary());
-        boolean thoughts = fields.flag("logprobs");
-        int alternatives = fields.whole("top_logprobs", 0, MOST_ALTERNATIVES)
+        SamplingParams sampling = SamplingParams.of(fields, model.vocabulary());
+        boolean logprobs = fields.flag("logprobs");
+        int topLogprobs = fields.integer("top_logprobs", 0, MAX_TOP_LOGPROBS)
                 .map(Long::intValue)
                 .orElse(0);
-        if (!thoughts && alternatives > 0) {
+        if (!logprobs && topLogprobs > 0) {
             throw ApiError.invalid("top_logprobs", "top_logprobs needs \"logprobs\": true");
         }
         List<ChatMessage> messages = ChatMessages.of(fields);
         ToolOptions tools = ToolOptions.of(fields);
-        Map<String, JsonNode> options = TemplateOptions.of(fields, model::templateMentions, model::reasons);
+        Map<String, JsonNode> options = TemplateOptions.of(fields, model::templateMentions, model::supportsReasoning);
         AnswerGrammar grammar = new AnswerGrammar(fields, tools, model);
         fields.refuse("echo", "use /v1/completions", Set.of("false"))
-                .refuse("best_of", "every answer is returned; use n", allReturned(wishes))
+                .refuse("best_of", "every answer is returned; use n", neutralBestOfValues(sampling))
                 .refuse("modalities", "answers are text", Set.of("[\"text\"]"))
-                .refuseOthers();
+                .rejectUnknown();
         ChatRequest conversation = new ChatRequest(messages, tools.definitions(), options);
         int[] prompt = model.prompt(conversation);
-        int room = RoomRule.of(prompt.length, model.longest(), wishes.mostTokens(), "messages");
+        int maxTokens = RoomRule.of(prompt.length, model.contextLength(), sampling.mostTokens(), "messages");
         boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText();
         Optional<ReasoningOptions> reasoning = Optional.empty();
         List<Grammar> grammars = List.of();
         if (separate || !tools.callable().isEmpty()) {
             boolean startsInside = model.opensReasoning(conversation);
-            boolean mayReason = model.reasons() && !model.closesReasoning(prompt);
+            boolean mayReason = model.supportsReasoning() && !model.closesReasoning(prompt);
             reasoning = Optional.of(new ReasoningOptions(startsInside, separate));
             grammars = grammar.afterReasoning(startsInside, mayReason);
         }
         return new GenerationRequest(
                 List.of(prompt),
-                wishes,
-                thoughts ? alternatives : -1,
+                sampling,
+                logprobs ? topLogprobs : -1,
                 false,
-                List.of(room),
+                List.of(maxTokens),
                 true,
                 tools,
                 grammars.stream()
@@ -96,45 +96,45 @@ final class Requests {
     }
 
     private static List<int[]> prompts(Fields fields, ServedModel model) {
-        JsonNode given = fields.node("prompt")
+        JsonNode value = fields.node("prompt")
                 .orElseThrow(() -> ApiError.invalid("prompt", "prompt is missing: give the text to continue"));
         List<int[]> prompts = new ArrayList<>();
-        if (given.isTextual() || (given.isArray() && given.path(0).isNumber())) {
-            prompts.add(tokens(given, model, "prompt"));
-        } else if (given.isArray() && !given.isEmpty() && given.size() <= MOST_PROMPTS) {
-            for (int i = 0; i < given.size(); i++) {
-                prompts.add(tokens(given.get(i), model, "prompt[" + i + "]"));
+        if (value.isTextual() || (value.isArray() && value.path(0).isNumber())) {
+            prompts.add(tokens(value, model, "prompt"));
+        } else if (value.isArray() && !value.isEmpty() && value.size() <= MAX_PROMPTS) {
+            for (int i = 0; i < value.size(); i++) {
+                prompts.add(tokens(value.get(i), model, "prompt[" + i + "]"));
             }
         } else {
             throw ApiError.invalid(
                     "prompt",
-                    "prompt must be a string, a list of token ids, or a list of up to " + MOST_PROMPTS
-                            + " of these, not " + (given.isEmpty() ? "an empty list" : Fields.kind(given)));
+                    "prompt must be a string, a list of token ids, or a list of up to " + MAX_PROMPTS
+                            + " of these, not " + (value.isEmpty() ? "an empty list" : Fields.describe(value)));
         }
         return prompts;
     }
 
-    private static int[] tokens(JsonNode given, ServedModel model, String place) {
-        if (given.isTextual()) {
-            return encode(given.textValue(), true, model, place);
+    private static int[] tokens(JsonNode value, ServedModel model, String path) {
+        if (value.isTextual()) {
+            return encode(value.textValue(), true, model, path);
         }
-        if (!given.isArray()) {
+        if (!value.isArray()) {
             throw ApiError.invalid(
-                    "prompt", place + " must be a string or a list of token ids, not " + Fields.kind(given));
+                    "prompt", path + " must be a string or a list of token ids, not " + Fields.describe(value));
         }
-        return ids(given, model, place);
+        return ids(value, model, path);
     }
 
     /** Parses token ids and checks that they are in the model's vocabulary. */
-    static int[] ids(JsonNode given, ServedModel model, String place) {
-        int[] ids = new int[given.size()];
+    static int[] ids(JsonNode value, ServedModel model, String path) {
+        int[] ids = new int[value.size()];
         for (int i = 0; i < ids.length; i++) {
-            JsonNode id = given.get(i);
+            JsonNode id = value.get(i);
             if (!id.isInt() || id.intValue() < 0 || id.intValue() >= model.vocabulary()) {
                 throw ApiError.invalid(
-                        place.replaceAll("\\[.*", ""),
-                        place + "[" + i + "] must be a token id from 0 to " + (model.vocabulary() - 1) + ", not "
-                                + Fields.kind(id));
+                        path.replaceAll("\\[.*", ""),
+                        path + "[" + i + "] must be a token id from 0 to " + (model.vocabulary() - 1) + ", not "
+                                + Fields.describe(id));
             }
             ids[i] = id.intValue();
         }
@@ -142,13 +142,13 @@ final class Requests {
     }
 
     /** Tokenizes text, recognising special tokens in it. With {@code bos}, adds the tokenizer's BOS token. */
-    static int[] encode(String text, boolean bos, ServedModel model, String place) {
+    static int[] encode(String text, boolean bos, ServedModel model, String path) {
         try {
             return bos
                     ? model.tokenizer().encodePrompt(text)
                     : model.tokenizer().encode(text);
         } catch (IllegalArgumentException e) {
-            throw ApiError.invalid(place.replaceAll("\\[.*", ""), place + ": " + e.getMessage());
+            throw ApiError.invalid(path.replaceAll("\\[.*", ""), path + ": " + e.getMessage());
         }
     }
 }

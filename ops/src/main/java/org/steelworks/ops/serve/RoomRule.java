@@ -9,26 +9,26 @@ final class RoomRule {
     /**
      * Returns the maximum number of tokens to generate.
      *
-     * @param longest the model's context length
-     * @param wanted the requested limit, or empty to use the remaining context
+     * @param contextLength the model's context length
+     * @param requested the requested limit, or empty to use the remaining context
      * @param param the request field that holds the prompt
      * @throws ApiError if the prompt is empty, or prompt and completion exceed the context
      */
-    static int of(int prompt, int longest, OptionalLong wanted, String param) {
-        if (prompt == 0) {
+    static int of(int promptTokens, int contextLength, OptionalLong requested, String param) {
+        if (promptTokens == 0) {
             throw ApiError.invalid(param, param + " is empty: give a text to continue");
         }
         // The last generated token is not fed back, so it needs no position.
-        int room = longest - prompt + 1;
-        if (prompt > longest || wanted.orElse(1) > room) {
+        int available = contextLength - promptTokens + 1;
+        if (promptTokens > contextLength || requested.orElse(1) > available) {
             throw ApiError.tooLong(
                     param,
-                    "This model's maximum context length is " + longest + " tokens. The request has " + prompt
+                    "This model's maximum context length is " + contextLength + " tokens. The request has " + promptTokens
                             + " tokens in " + param
-                            + (wanted.isPresent() ? " and asks for " + wanted.getAsLong() + " more" : "")
+                            + (requested.isPresent() ? " and asks for " + requested.getAsLong() + " more" : "")
                             + ": shorten " + param
-                            + (prompt > longest || wanted.isEmpty() ? "" : ", or ask for at most " + room));
+                            + (promptTokens > contextLength || requested.isEmpty() ? "" : ", or ask for at most " + available));
         }
-        return (int) wanted.orElse(room);
+        return (int) requested.orElse(available);
     }
 }

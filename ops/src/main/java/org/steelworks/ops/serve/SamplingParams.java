@@ -31,42 +31,42 @@ record SamplingParams(
         List<String> stops,
         boolean stream,
         boolean usage) {
-    private static final int MOST_CHOICES = 128;
-    private static final int MOST_STOPS = 16;
-    private static final int LONGEST_STOP = 1000;
-    private static final double MOST_PENALTY = 2;
-    private static final double MOST_BIAS = 100;
+    private static final int MAX_CHOICES = 128;
+    private static final int MAX_STOPS = 16;
+    private static final int MAX_STOP_LENGTH = 1000;
+    private static final double MAX_PENALTY = 2;
+    private static final double MAX_BIAS = 100;
 
     static SamplingParams of(Fields fields, int vocabulary) {
         boolean stream = fields.flag("stream");
         boolean usage = fields.node("stream_options")
                 .map(node -> {
-                    Fields options = Fields.inside(node, "stream_options");
-                    boolean wanted = options.flag("include_usage");
+                    Fields options = Fields.nested(node, "stream_options");
+                    boolean includeUsage = options.flag("include_usage");
                     options.ignore("include_obfuscation")
                             .refuse("continuous_usage_stats", "usage comes in the last event", Set.of("false"))
-                            .refuseOthers();
-                    return wanted;
+                            .rejectUnknown();
+                    return includeUsage;
                 })
                 .orElse(false);
         NeutralFields.check(fields);
         return new SamplingParams(
-                fields.whole("n", 1, MOST_CHOICES).orElse(1L).intValue(),
-                mostTokens(fields),
+                fields.integer("n", 1, MAX_CHOICES).orElse(1L).intValue(),
+                maxTokens(fields),
                 new GenerationDefaults.Wish(
                         fields.number("temperature", 0, 100),
-                        fields.whole("top_k", -1, Integer.MAX_VALUE).map(k -> (int) Math.max(0, k)),
+                        fields.integer("top_k", -1, Integer.MAX_VALUE).map(k -> (int) Math.max(0, k)),
                         // 0 keeps only the most likely token
                         fields.number("top_p", 0, 1).map(p -> Math.max(p, Double.MIN_VALUE)),
                         fields.number("min_p", 0, 1),
                         repetitionPenalty(fields)),
                 new Adjustments(
-                        fields.number("frequency_penalty", -MOST_PENALTY, MOST_PENALTY)
+                        fields.number("frequency_penalty", -MAX_PENALTY, MAX_PENALTY)
                                 .orElse(0.0),
-                        fields.number("presence_penalty", -MOST_PENALTY, MOST_PENALTY)
+                        fields.number("presence_penalty", -MAX_PENALTY, MAX_PENALTY)
                                 .orElse(0.0),
                         bias(fields, vocabulary)),
-                optional(fields.whole("seed", Long.MIN_VALUE, Long.MAX_VALUE)),
+                optional(fields.integer("seed", Long.MIN_VALUE, Long.MAX_VALUE)),
                 stops(fields),
                 stream,
                 usage);
@@ -74,15 +74,15 @@ record SamplingParams(
 
     /** llama.cpp and Ollama call it {@code repeat_penalty}. */
     private static Optional<Double> repetitionPenalty(Fields fields) {
-        Optional<Double> own = fields.number("repetition_penalty", Double.MIN_VALUE, 100);
+        Optional<Double> standard = fields.number("repetition_penalty", Double.MIN_VALUE, 100);
         Optional<Double> alias = fields.number("repeat_penalty", Double.MIN_VALUE, 100);
-        if (own.isPresent() && alias.isPresent() && !own.equals(alias)) {
+        if (standard.isPresent() && alias.isPresent() && !standard.equals(alias)) {
             throw ApiError.invalid(
                     "repeat_penalty",
-                    "repeat_penalty " + alias.get() + " and repetition_penalty " + own.get()
+                    "repeat_penalty " + alias.get() + " and repetition_penalty " + standard.get()
                             + " differ: give one of them");
         }
-        Optional<Double> penalty = own.or(() -> alias);
+        Optional<Double> penalty = standard.or(() -> alias);
         if (penalty.orElse(1.0) != 1) {
             fields.refuse("repeat_last_n", "the penalty applies to the whole context", Set.of("-1"));
         }
@@ -90,18 +90,18 @@ record SamplingParams(
         return penalty;
     }
 
-    private static OptionalLong mostTokens(Fields fields) {
+    private static OptionalLong maxTokens(Fields fields) {
         // clients of llama.cpp send -1 for no limit
-        OptionalLong old =
-                optional(fields.whole("max_tokens", -1, Integer.MAX_VALUE).filter(most -> most >= 0));
-        OptionalLong given = optional(fields.whole("max_completion_tokens", 0, Integer.MAX_VALUE));
-        if (old.isPresent() && given.isPresent() && old.getAsLong() != given.getAsLong()) {
+        OptionalLong legacyLimit =
+                optional(fields.integer("max_tokens", -1, Integer.MAX_VALUE).filter(limit -> limit >= 0));
+        OptionalLong completionLimit = optional(fields.integer("max_completion_tokens", 0, Integer.MAX_VALUE));
+        if (legacyLimit.isPresent() && completionLimit.isPresent() && legacyLimit.getAsLong() != completionLimit.getAsLong()) {
             throw ApiError.invalid(
                     "max_tokens",
-                    "max_tokens " + old.getAsLong() + " and max_completion_tokens " + given.getAsLong()
+                    "max_tokens " + legacyLimit.getAsLong() + " and max_completion_tokens " + completionLimit.getAsLong()
                             + " differ: give one of them");
         }
-        return given.isPresent() ? given : old;
+        return completionLimit.isPresent() ? completionLimit : legacyLimit;
     }
 
     private static OptionalLong optional(Optional<Long> value) {
@@ -111,7 +111,7 @@ record SamplingParams(
     private static Map<Integer, Double> bias(Fields fields, int vocabulary) {
         Map<Integer, Double> bias = new HashMap<>();
         fields.node("logit_bias").ifPresent(node -> {
-            Fields inside = Fields.inside(node, "logit_bias");
+            Fields entries = Fields.nested(node, "logit_bias");
             for (Iterator<String> ids = node.fieldNames(); ids.hasNext(); ) {
                 String id = ids.next();
                 int token = id.matches("[0-9]{1,9}") ? Integer.parseInt(id) : vocabulary;
@@ -120,7 +120,7 @@ record SamplingParams(
                             "logit_bias",
                             "logit_bias names token '" + id + "': give ids from 0 to " + (vocabulary - 1));
                 }
-                inside.number(id, -MOST_BIAS, MOST_BIAS).ifPresent(value -> bias.put(token, value));
+                entries.number(id, -MAX_BIAS, MAX_BIAS).ifPresent(value -> bias.put(token, value));
             }
         });
         return bias;
@@ -130,23 +130,23 @@ record SamplingParams(
         List<String> stops = new ArrayList<>();
         fields.node("stop").ifPresent(node -> {
             if (node.isArray()) {
-                node.forEach(one -> stops.add(stop(one)));
+                node.forEach(element -> stops.add(stop(element)));
             } else if (!"".equals(node.textValue())) {
                 stops.add(stop(node));
             }
         });
-        if (stops.size() > MOST_STOPS) {
-            throw ApiError.invalid("stop", "stop has " + stops.size() + " strings: give at most " + MOST_STOPS);
+        if (stops.size() > MAX_STOPS) {
+            throw ApiError.invalid("stop", "stop has " + stops.size() + " strings: give at most " + MAX_STOPS);
         }
         return stops;
     }
 
     private static String stop(JsonNode node) {
-        if (!node.isTextual() || node.textValue().isEmpty() || node.textValue().length() > LONGEST_STOP) {
+        if (!node.isTextual() || node.textValue().isEmpty() || node.textValue().length() > MAX_STOP_LENGTH) {
             throw ApiError.invalid(
                     "stop",
-                    "stop must be a string of 1 to " + LONGEST_STOP + " characters or a list of them, not "
-                            + Fields.kind(node));
+                    "stop must be a string of 1 to " + MAX_STOP_LENGTH + " characters or a list of them, not "
+                            + Fields.describe(node));
         }
         return node.textValue();
     }

@@ -12,19 +12,19 @@ import java.util.function.IntSupplier;
 /** The server's Prometheus metrics. Thread-safe. */
 final class ServeMetrics {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final Timer first;
-    private final Timer each;
+    private final Timer timeToFirstToken;
+    private final Timer timePerToken;
     private final Counter promptTokens;
-    private final Counter writtenTokens;
+    private final Counter generatedTokens;
 
-    /** @param open supplies the number of requests in progress */
-    ServeMetrics(IntSupplier open) {
+    /** @param inFlight supplies the number of requests in progress */
+    ServeMetrics(IntSupplier inFlight) {
         new JvmMemoryMetrics().bindTo(registry);
-        first = timer("steel.serve.first.token", "Time from a request to the first token of its answer");
-        each = timer("steel.serve.token", "Time per token of an answer, after the first");
+        timeToFirstToken = timer("steel.serve.first.token", "Time from a request to the first token of its answer");
+        timePerToken = timer("steel.serve.token", "Time per token of an answer, after the first");
         promptTokens = counter("prompt", "Prompt tokens and generated tokens");
-        writtenTokens = counter("answer", "Prompt tokens and generated tokens");
-        Gauge.builder("steel.serve.open", open::getAsInt)
+        generatedTokens = counter("answer", "Prompt tokens and generated tokens");
+        Gauge.builder("steel.serve.open", inFlight::getAsInt)
                 .description("Requests in progress")
                 .register(registry);
     }
@@ -56,7 +56,7 @@ final class ServeMetrics {
      *
      * @param route a label from a small fixed set
      */
-    void answered(String route, int status) {
+    void recordRequest(String route, int status) {
         Counter.builder("steel.serve.requests")
                 .description("Requests by outcome")
                 .tag("route", route)
@@ -68,17 +68,17 @@ final class ServeMetrics {
     /**
      * Records the token counts and latencies of a finished completion.
      *
-     * @param toFirst the time to the first token
-     * @param rest the time for all later tokens
+     * @param firstTokenTime the time to the first token
+     * @param decodeTime the time for all later tokens
      */
-    void written(int prompt, int tokens, Duration toFirst, Duration rest) {
+    void recordCompletion(int prompt, int tokens, Duration firstTokenTime, Duration decodeTime) {
         promptTokens.increment(prompt);
-        writtenTokens.increment(tokens);
+        generatedTokens.increment(tokens);
         if (tokens > 0) {
-            first.record(toFirst);
+            timeToFirstToken.record(firstTokenTime);
         }
         if (tokens > 1) {
-            each.record(rest.dividedBy(tokens - 1));
+            timePerToken.record(decodeTime.dividedBy(tokens - 1));
         }
     }
 

@@ -38,16 +38,16 @@ final class ServeRoutes {
     private static final String MODEL_PREFIX = "/v1/models/";
 
     private final Map<String, Route> fixed;
-    private final ModelRegistry shelf;
-    private final CompletionHandler writer;
+    private final ModelRegistry registry;
+    private final CompletionHandler completions;
     private final ReasoningOutput reasoning;
     private final Clock clock;
     private final long started;
 
-    ServeRoutes(ModelRegistry shelf, CompletionHandler writer, ReasoningOutput reasoning, Clock clock) {
+    ServeRoutes(ModelRegistry registry, CompletionHandler completions, ReasoningOutput reasoning, Clock clock) {
         this.reasoning = reasoning;
-        this.shelf = shelf;
-        this.writer = writer;
+        this.registry = registry;
+        this.completions = completions;
         this.clock = clock;
         this.started = clock.instant().getEpochSecond();
         this.fixed = fixedRoutes();
@@ -60,7 +60,7 @@ final class ServeRoutes {
         }
         String name =
                 URLDecoder.decode(path.substring(MODEL_PREFIX.length()).replace("+", "%2B"), StandardCharsets.UTF_8);
-        return Optional.of(new Route("GET", (body, client) -> now(name.isEmpty() ? models() : model(name))));
+        return Optional.of(new Route("GET", (body, client) -> respond(name.isEmpty() ? models() : model(name))));
     }
 
     /** The label of a path in the metrics. */
@@ -74,7 +74,7 @@ final class ServeRoutes {
 
     private Map<String, Route> fixedRoutes() {
         return Map.of(
-                "/v1/models", new Route("GET", (body, client) -> now(models())),
+                "/v1/models", new Route("GET", (body, client) -> respond(models())),
                 "/v1/completions", new Route("POST", this::complete),
                 "/v1/chat/completions", new Route("POST", this::chat),
                 "/tokenizer_info", new Route("GET", (body, client) -> tokenizerInfo()),
@@ -82,85 +82,85 @@ final class ServeRoutes {
                 "/detokenize", new Route("POST", (body, client) -> detokenize(Fields.of(body))));
     }
 
-    private static CompletionStage<HttpResponse> now(JsonNode body) {
+    private static CompletionStage<HttpResponse> respond(JsonNode body) {
         return CompletableFuture.completedFuture(Answers.json(200, body));
     }
 
     private CompletionStage<HttpResponse> complete(byte[] body, Client client) {
         Fields fields = Fields.of(body);
-        return shelf.lease(fields.text("model").orElse(null))
-                .thenCompose(lease -> writer.write(lease, client, model -> {
-                    GenerationRequest order = Requests.completion(fields, model);
+        return registry.lease(fields.text("model").orElse(null))
+                .thenCompose(lease -> completions.handle(lease, client, model -> {
+                    GenerationRequest request = Requests.completion(fields, model);
                     return new CompletionHandler.Job(
-                            order,
+                            request,
                             model.stops(),
                             new CompletionFormat(
                                     "cmpl-" + UUID.randomUUID(),
                                     clock.instant().getEpochSecond(),
                                     lease.name(),
                                     model.labels(),
-                                    order.alternatives() >= 0));
+                                    request.alternatives() >= 0));
                 }));
     }
 
     private CompletionStage<HttpResponse> chat(byte[] body, Client client) {
         Fields fields = Fields.of(body);
-        return shelf.lease(fields.text("model").orElse(null))
-                .thenCompose(lease -> writer.write(lease, client, model -> {
-                    GenerationRequest order = Requests.chat(fields, model, reasoning);
+        return registry.lease(fields.text("model").orElse(null))
+                .thenCompose(lease -> completions.handle(lease, client, model -> {
+                    GenerationRequest request = Requests.chat(fields, model, reasoning);
                     return new CompletionHandler.Job(
-                            order,
+                            request,
                             model.chatStops(),
                             new ChatFormat(
                                     "chatcmpl-" + UUID.randomUUID(),
                                     clock.instant().getEpochSecond(),
                                     lease.name(),
                                     model.labels(),
-                                    order.alternatives() >= 0,
-                                    order.tools().legacy()));
+                                    request.alternatives() >= 0,
+                                    request.tools().legacy()));
                 }));
     }
 
     private ObjectNode models() {
         ObjectNode all = JsonNodeFactory.instance.objectNode().put("object", "list");
         ArrayNode data = all.putArray("data");
-        shelf.names().forEach(name -> data.add(model(name)));
+        registry.names().forEach(name -> data.add(model(name)));
         return all;
     }
 
     /** Describes a model without loading it. */
     private ObjectNode model(String name) {
-        if (!shelf.names().contains(name)) {
-            throw ApiError.noSuchModel("there is no model '" + name + "' here, only " + String.join(", ", shelf.names())
+        if (!registry.names().contains(name)) {
+            throw ApiError.noSuchModel("there is no model '" + name + "' here, only " + String.join(", ", registry.names())
                     + " (GET /v1/models)");
         }
-        ObjectNode one = JsonNodeFactory.instance
+        ObjectNode description = JsonNodeFactory.instance
                 .objectNode()
                 .put("id", name)
                 .put("object", "model")
                 .put("created", started)
                 .put("owned_by", "steelworks");
-        Optional<ServedModel> loaded = shelf.loaded(name);
-        one.put("loaded", loaded.isPresent());
-        loaded.ifPresent(model -> describe(model, one));
-        return one;
+        Optional<ServedModel> loaded = registry.loaded(name);
+        description.put("loaded", loaded.isPresent());
+        loaded.ifPresent(model -> describe(model, description));
+        return description;
     }
 
     private static void describe(ServedModel model, ObjectNode into) {
         GenerationDefaults defaults = model.defaults();
         into.put("origin", model.origin());
-        into.put("max_model_len", model.longest());
-        into.put("chat", model.noChat().isEmpty());
+        into.put("max_model_len", model.contextLength());
+        into.put("chat", model.chatUnsupportedReason().isEmpty());
         into.putObject("defaults")
-                .put("temperature", defaults.samples() ? defaults.temperature() : 0)
+                .put("temperature", defaults.doSample() ? defaults.temperature() : 0)
                 .put("top_p", defaults.topP())
                 .put("top_k", defaults.topK())
                 .put("min_p", defaults.minP())
                 .put("repetition_penalty", defaults.repetitionPenalty());
         ArrayNode notes = into.putArray("notes");
         model.notes().forEach(notes::add);
-        if (!model.noChat().isEmpty()) {
-            notes.add(model.noChat());
+        if (!model.chatUnsupportedReason().isEmpty()) {
+            notes.add(model.chatUnsupportedReason());
         }
     }
 
@@ -169,20 +169,20 @@ final class ServeRoutes {
      * tokenizer.
      */
     private CompletionStage<HttpResponse> tokenizerInfo() {
-        return shelf.lease(null).thenApply(lease -> {
+        return registry.lease(null).thenApply(lease -> {
             try (lease) {
-                Tokenizer words = lease.model().tokenizer();
+                Tokenizer tokenizer = lease.model().tokenizer();
                 ObjectNode info =
                         JsonNodeFactory.instance.objectNode().put("tokenizer_class", "PreTrainedTokenizerFast");
-                info.put("eos_token", named(lease.model(), words.special().eos()));
-                info.put("pad_token", named(lease.model(), words.special().pad()));
+                info.put("eos_token", tokenLabel(lease.model(), tokenizer.special().eos()));
+                info.put("pad_token", tokenLabel(lease.model(), tokenizer.special().pad()));
                 Optional<ChatTemplateText> template = lease.model().chatTemplate();
                 info.put(
                         "bos_token",
                         template.map(found -> found.tokens().get("bos_token"))
-                                .orElse(named(
+                                .orElse(tokenLabel(
                                         lease.model(),
-                                        IntStream.of(words.promptStart()).findFirst())));
+                                        IntStream.of(tokenizer.promptStart()).findFirst())));
                 info.put("chat_template", template.map(ChatTemplateText::text).orElse(null));
                 return Answers.json(200, info);
             } catch (IOException e) {
@@ -191,22 +191,22 @@ final class ServeRoutes {
         });
     }
 
-    private static String named(ServedModel model, OptionalInt id) {
+    private static String tokenLabel(ServedModel model, OptionalInt id) {
         return id.isPresent() ? model.labels().of(id.getAsInt()) : null;
     }
 
     private CompletionStage<HttpResponse> tokenize(Fields fields) {
-        return shelf.lease(fields.text("model").orElse(null)).thenApply(lease -> {
+        return registry.lease(fields.text("model").orElse(null)).thenApply(lease -> {
             try (lease) {
                 String text = fields.text("prompt")
                         .orElseThrow(() -> ApiError.invalid("prompt", "prompt is missing: give a string"));
                 boolean bos = fields.node("add_special_tokens").isEmpty() || fields.flag("add_special_tokens");
-                fields.refuseOthers();
+                fields.rejectUnknown();
                 int[] ids = Requests.encode(text, bos, lease.model(), "prompt");
                 ObjectNode body = JsonNodeFactory.instance
                         .objectNode()
                         .put("count", ids.length)
-                        .put("max_model_len", lease.model().longest());
+                        .put("max_model_len", lease.model().contextLength());
                 ArrayNode tokens = body.putArray("tokens");
                 for (int id : ids) {
                     tokens.add(id);
@@ -217,12 +217,12 @@ final class ServeRoutes {
     }
 
     private CompletionStage<HttpResponse> detokenize(Fields fields) {
-        return shelf.lease(fields.text("model").orElse(null)).thenApply(lease -> {
+        return registry.lease(fields.text("model").orElse(null)).thenApply(lease -> {
             try (lease) {
                 JsonNode tokens = fields.node("tokens")
                         .filter(JsonNode::isArray)
                         .orElseThrow(() -> ApiError.invalid("tokens", "tokens must be a list of token ids"));
-                fields.refuseOthers();
+                fields.rejectUnknown();
                 int[] ids = Requests.ids(tokens, lease.model(), "tokens");
                 return Answers.json(
                         200,

@@ -34,10 +34,10 @@ import org.steelworks.ops.node.http.HttpServer;
 /** The model server's HTTP layer: connections, authentication and error responses. */
 final class ServeServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServeServer.class);
-    private static final long MOST_BODY = 16 << 20;
+    private static final long MAX_BODY_BYTES = 16 << 20;
     private static final Duration BODY_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration IDLE = Duration.ofMinutes(10);
-    private static final Duration LAST_ANSWERS = Duration.ofSeconds(30);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
     /** The conventional status for a client that disconnects before its response. Used only in metrics. */
     private static final int CLIENT_LEFT = 499;
 
@@ -56,32 +56,32 @@ final class ServeServer implements AutoCloseable {
             Optional<String> key,
             List<String> allowedHosts) {}
 
-    private final ModelRegistry shelf;
+    private final ModelRegistry registry;
     private final Materializer materializer;
     private final ServeRoutes routes;
-    private final RequestAuth gate;
+    private final RequestAuth auth;
     private final ServeMetrics metrics;
     private final Address address;
-    private final OpenAnswers open = new OpenAnswers();
+    private final OpenAnswers inFlight = new OpenAnswers();
     private final AtomicBoolean closing = new AtomicBoolean();
     private ServerBinding binding;
 
-    private ServeServer(ActorSystem<?> system, Address address, ModelRegistry shelf, ReasoningOutput reasoning) {
-        this.shelf = shelf;
+    private ServeServer(ActorSystem<?> system, Address address, ModelRegistry registry, ReasoningOutput reasoning) {
+        this.registry = registry;
         this.address = address;
         this.materializer = Materializer.createMaterializer(system);
-        this.gate = new RequestAuth(address.key, address.loopback, address.allowedHosts);
-        this.metrics = new ServeMetrics(open::count);
+        this.auth = new RequestAuth(address.key, address.loopback, address.allowedHosts);
+        this.metrics = new ServeMetrics(inFlight::count);
         this.routes = new ServeRoutes(
-                shelf, new CompletionHandler(materializer, metrics, open), reasoning, Clock.systemUTC());
+                registry, new CompletionHandler(materializer, metrics, inFlight), reasoning, Clock.systemUTC());
     }
 
     /** Starts listening. The stage fails if the address cannot be bound. */
     static CompletionStage<ServeServer> start(
-            ActorSystem<?> system, Address address, ModelRegistry shelf, ReasoningOutput reasoning) {
-        ServeServer server = new ServeServer(system, address, shelf, reasoning);
+            ActorSystem<?> system, Address address, ModelRegistry registry, ReasoningOutput reasoning) {
+        ServeServer server = new ServeServer(system, address, registry, reasoning);
         ServerBuilder builder =
-                Http.get(system).newServerAt(address.host, address.port).withSettings(HttpServer.discreet(system));
+                Http.get(system).newServerAt(address.host, address.port).withSettings(HttpServer.withoutHeaderLogging(system));
         if (address.tls.isPresent()) {
             builder = builder.enableHttps(ConnectionContext.httpsServer(address.tls.get()));
         }
@@ -104,69 +104,69 @@ final class ServeServer implements AutoCloseable {
         Client client = new Client();
         connection.handleWith(
                 Flow.of(HttpRequest.class)
-                        .map(client::sent)
-                        .watchTermination((nothing, done) -> {
+                        .map(client::onRequest)
+                        .watchTermination((notUsed, done) -> {
                             done.whenComplete((finished, failure) -> client.requestsEnded(failure != null));
-                            return nothing;
+                            return notUsed;
                         })
-                        .via(IdleConnection.handler(request -> answer(request, client), IDLE, materializer)),
+                        .via(IdleConnection.handler(request -> handle(request, client), IDLE_TIMEOUT, materializer)),
                 materializer);
     }
 
     /** Handles a request. Failures become error responses, so the stage never fails. */
-    private CompletionStage<HttpResponse> answer(HttpRequest request, Client client) {
+    private CompletionStage<HttpResponse> handle(HttpRequest request, Client client) {
         String path = request.getUri().path();
-        CompletionStage<HttpResponse> answer;
+        CompletionStage<HttpResponse> pending;
         try {
-            answer = route(request, path, client);
+            pending = route(request, path, client);
         } catch (RuntimeException e) {
             request.discardEntityBytes(materializer);
-            answer = CompletableFuture.failedFuture(e);
+            pending = CompletableFuture.failedFuture(e);
         }
-        return answer.exceptionally(failure -> error(path, failure)).thenApply(response -> {
-            metrics.answered(
+        return pending.exceptionally(failure -> error(path, failure)).thenApply(response -> {
+            metrics.recordRequest(
                     routes.label(path),
-                    client.gone() ? CLIENT_LEFT : response.status().intValue());
+                    client.disconnected() ? CLIENT_LEFT : response.status().intValue());
             return response.addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"))
                     .addHeader(RawHeader.create("Referrer-Policy", "no-referrer"));
         });
     }
 
     private CompletionStage<HttpResponse> route(HttpRequest request, String path, Client client) {
-        gate.checkOrigin(request);
-        boolean reads =
+        auth.checkOrigin(request);
+        boolean isGetOrHead =
                 request.method().equals(HttpMethods.GET) || request.method().equals(HttpMethods.HEAD);
         ServeRoutes.Route route = routes.at(path).orElse(null);
         if (route == null) {
             request.discardEntityBytes(materializer);
-            return CompletableFuture.completedFuture(unlisted(path, reads));
+            return CompletableFuture.completedFuture(publicRoute(path, isGetOrHead));
         }
-        gate.checkKey(request);
-        if (reads != route.method().equals("GET")) {
+        auth.checkKey(request);
+        if (isGetOrHead != route.method().equals("GET")) {
             throw ApiError.noSuchRoute(405, path + " wants " + route.method());
         }
         if (closing.get()) {
-            throw ApiError.notYet("this server is shutting down: try again when it is back");
+            throw ApiError.unavailable("this server is shutting down: try again when it is back");
         }
-        if (reads) {
+        if (isGetOrHead) {
             request.discardEntityBytes(materializer);
             return route.handler().handle(new byte[0], client);
         }
         return request.entity()
-                .withSizeLimit(MOST_BODY)
-                .toStrict(BODY_TIMEOUT.toMillis(), MOST_BODY, materializer)
+                .withSizeLimit(MAX_BODY_BYTES)
+                .toStrict(BODY_TIMEOUT.toMillis(), MAX_BODY_BYTES, materializer)
                 .thenApply(HttpEntity.Strict::getData)
                 .thenCompose(body -> route.handler().handle(body.toArray(), client));
     }
 
-    private HttpResponse unlisted(String path, boolean reads) {
-        if (reads && path.equals("/health")) {
+    private HttpResponse publicRoute(String path, boolean isGetOrHead) {
+        if (isGetOrHead && path.equals("/health")) {
             return Answers.text(closing.get() ? 503 : 200, closing.get() ? "ending\n" : "ok\n");
         }
-        if (reads && path.equals("/metrics")) {
+        if (isGetOrHead && path.equals("/metrics")) {
             return Answers.text(200, metrics.text());
         }
-        return (reads ? PageFiles.at(path) : Optional.<HttpResponse>empty())
+        return (isGetOrHead ? PageFiles.at(path) : Optional.<HttpResponse>empty())
                 .orElseThrow(() -> ApiError.noSuchRoute(
                         404, "there is no endpoint at " + path + ": /openapi.json lists the endpoints"));
     }
@@ -177,12 +177,12 @@ final class ServeServer implements AutoCloseable {
             cause = cause.getCause();
         }
         ApiError error;
-        if (cause instanceof ApiError known) {
-            error = known;
+        if (cause instanceof ApiError apiError) {
+            error = apiError;
         } else if (cause instanceof EntityStreamSizeException) {
-            error = ApiError.tooLarge("the body is larger than " + (MOST_BODY >> 20) + " MiB");
+            error = ApiError.tooLarge("the body is larger than " + (MAX_BODY_BYTES >> 20) + " MiB");
         } else if (cause instanceof ComputeCancelled) {
-            error = ApiError.notYet("the answer was ended before it was complete");
+            error = ApiError.unavailable("the answer was ended before it was complete");
         } else {
             LOG.warn("{} failed", path, cause);
             error = ApiError.failed("the server failed to handle the request: " + cause);
@@ -191,7 +191,7 @@ final class ServeServer implements AutoCloseable {
         if (error.status() == 401) {
             response = response.addHeader(RawHeader.create("WWW-Authenticate", "Bearer realm=\"steelworks\""));
         }
-        return error.passes() ? response.addHeader(RawHeader.create("Retry-After", "2")) : response;
+        return error.isRetryable() ? response.addHeader(RawHeader.create("Retry-After", "2")) : response;
     }
 
     /** Stops accepting requests, waits up to 30 s for active ones, cancels the rest and frees the models. */
@@ -202,10 +202,10 @@ final class ServeServer implements AutoCloseable {
         }
         binding.unbind();
         try {
-            open.awaitNone(LAST_ANSWERS);
+            inFlight.awaitNone(DRAIN_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        shelf.close();
+        registry.close();
     }
 }

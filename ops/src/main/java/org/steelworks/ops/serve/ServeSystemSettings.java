@@ -8,7 +8,7 @@ import java.util.Map;
 /** Settings of the server's actor system, which has no remoting and no cluster, and of its HTTP side. */
 public final class ServeSystemSettings {
     /** The server must keep reading while it handles a request, or it would not notice a disconnect. */
-    static final int SIDE_BY_SIDE = 2;
+    static final int PIPELINING_LIMIT = 2;
 
     private ServeSystemSettings() {}
 
@@ -25,7 +25,7 @@ public final class ServeSystemSettings {
                         "pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off",
                         "pekko.http.server.request-timeout", "infinite",
                         "pekko.http.server.idle-timeout", "infinite",
-                        "pekko.http.server.pipelining-limit", SIDE_BY_SIDE,
+                        "pekko.http.server.pipelining-limit", PIPELINING_LIMIT,
                         "pekko.http.server.max-connections", 4096))
                 .withFallback(ConfigFactory.load().withoutPath("pekko.remote"));
     }

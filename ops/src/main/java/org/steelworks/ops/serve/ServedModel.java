@@ -31,7 +31,7 @@ import org.steelworks.text.tokens.Tokenizer;
 /** A loaded model with its generator, tokenizer and chat template. Thread-safe. */
 final class ServedModel implements AutoCloseable {
     private final LanguageModel model;
-    private final int longest;
+    private final int contextLength;
     private final SharedGenerator generator;
     private final GenerationDefaults defaults;
     private final TokenLabels labels;
@@ -39,42 +39,42 @@ final class ServedModel implements AutoCloseable {
     /** Null if the model does not support chat. */
     private final ChatPrompt chat;
     /** Why chat is unsupported, or empty if it is supported. */
-    private final String noChat;
+    private final String chatUnsupportedReason;
 
     private TokenTrie trie;
 
-    private ServedModel(LanguageModel model, SharedGenerator generator, GenerationDefaults defaults, int longest)
+    private ServedModel(LanguageModel model, SharedGenerator generator, GenerationDefaults defaults, int contextLength)
             throws IOException {
         this.model = model;
-        this.longest = longest;
+        this.contextLength = contextLength;
         this.generator = generator;
         this.defaults = defaults;
         this.labels = new TokenLabels(model.tokenizer());
-        this.stops = new TextGenerator(model).usualStops();
+        this.stops = new TextGenerator(model).defaultStops();
         ChatPrompt found = null;
-        String why = "";
+        String reason = "";
         try {
             found = model.chat();
         } catch (InvalidTokenizer e) {
-            why = e.getMessage();
+            reason = e.getMessage();
         }
         this.chat = found;
-        this.noChat = why;
+        this.chatUnsupportedReason = reason;
     }
 
     /**
      * Loads a model.
      *
      * @param limits computes the generator's limits from the model's size
-     * @param room the memory reservation callback of {@link LanguageModel#load}
+     * @param reserveMemory the memory reservation callback of {@link LanguageModel#load}
      */
     static ServedModel load(
             ModelChoice choice,
             ModelDevice device,
             Function<ModelSize, SharedGenerator.Limits> limits,
-            Consumer<ModelSize> room)
+            Consumer<ModelSize> reserveMemory)
             throws IOException {
-        LanguageModel model = LanguageModel.load(choice, device, room);
+        LanguageModel model = LanguageModel.load(choice, device, reserveMemory);
         try {
             model.tokenizer();
             SharedGenerator.Limits chosen = limits.apply(model.size());
@@ -127,13 +127,13 @@ final class ServedModel implements AutoCloseable {
     /** Returns the stop tokens for chat completions. */
     Set<Integer> chatStops() {
         Set<Integer> all = new HashSet<>(stops);
-        chat.end().ifPresent(all::add);
+        chat.endToken().ifPresent(all::add);
         return all;
     }
 
     /** Returns why chat is unsupported, or an empty string if it is supported. */
-    String noChat() {
-        return noChat;
+    String chatUnsupportedReason() {
+        return chatUnsupportedReason;
     }
 
     /** Applies the chat template to a conversation and returns the prompt tokens. */
@@ -152,7 +152,7 @@ final class ServedModel implements AutoCloseable {
     }
 
     /** Whether the template or the tokenizer has reasoning tags. */
-    boolean reasons() {
+    boolean supportsReasoning() {
         return chat.hasReasoningTags()
                 || IntStream.of(tokenizer().encode(Reasoning.CLOSE))
                         .mapToObj(labels::of)
@@ -211,24 +211,24 @@ final class ServedModel implements AutoCloseable {
      */
     synchronized TokenTrie trie() {
         if (trie == null) {
-            Set<Integer> silent = new HashSet<>(tokenizer().special().byText().values());
-            silent.addAll(chatStops());
-            silent.removeAll(tags());
+            Set<Integer> textless = new HashSet<>(tokenizer().special().byText().values());
+            textless.addAll(chatStops());
+            textless.removeAll(tags());
             trie = new TokenTrie(IntStream.range(0, vocabulary())
-                    .mapToObj(id -> silent.contains(id) ? new byte[0] : labels.bytes(id))
+                    .mapToObj(id -> textless.contains(id) ? new byte[0] : labels.bytes(id))
                     .toList());
         }
         return trie;
     }
 
     /** Returns the served context length in tokens. */
-    int longest() {
-        return longest;
+    int contextLength() {
+        return contextLength;
     }
 
-    /** Whether memory, and not the model, limits {@link #longest}. */
+    /** Whether memory, and not the model, limits {@link #contextLength}. */
     boolean isShortened() {
-        return longest < model.spec().maxPositions();
+        return contextLength < model.spec().maxPositions();
     }
 
     int vocabulary() {

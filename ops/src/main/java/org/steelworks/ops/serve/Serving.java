@@ -27,7 +27,7 @@ public final class Serving implements AutoCloseable {
      * @param tls empty for plain HTTP, which is allowed only on loopback
      * @param memory the bytes available for all weights and KV caches
      * @param slots the maximum number of concurrent sequences per model
-     * @param waiting the maximum number of queued sequences per model
+     * @param maxQueued the maximum number of queued sequences per model
      * @param allowedHosts {@code Host} header values besides localhost that are accepted on a loopback address
      * @param base overrides the base model of every adapter, or null
      */
@@ -41,7 +41,7 @@ public final class Serving implements AutoCloseable {
             ModelDevice device,
             long memory,
             int slots,
-            int waiting,
+            int maxQueued,
             List<String> allowedHosts,
             ReasoningOutput reasoning,
             Path base) {
@@ -56,7 +56,7 @@ public final class Serving implements AutoCloseable {
                 ModelDevice device,
                 long memory,
                 int slots,
-                int waiting) {
+                int maxQueued) {
             this(
                     models,
                     tokenizer,
@@ -67,7 +67,7 @@ public final class Serving implements AutoCloseable {
                     device,
                     memory,
                     slots,
-                    waiting,
+                    maxQueued,
                     List.of(),
                     ReasoningOutput.INLINE,
                     null);
@@ -75,12 +75,12 @@ public final class Serving implements AutoCloseable {
     }
 
     private final ActorSystem<Void> system;
-    private final ModelRegistry shelf;
+    private final ModelRegistry registry;
     private final ServeServer server;
 
-    private Serving(ActorSystem<Void> system, ModelRegistry shelf, ServeServer server) {
+    private Serving(ActorSystem<Void> system, ModelRegistry registry, ServeServer server) {
         this.system = system;
-        this.shelf = shelf;
+        this.registry = registry;
         this.server = server;
     }
 
@@ -96,23 +96,23 @@ public final class Serving implements AutoCloseable {
                     + " is reachable from other machines: that requires --tls-key-store with --tls-password-file,"
                     + " and --api-key-file; or serve 127.0.0.1");
         }
-        ModelRegistry shelf = new ModelRegistry(
-                places(options.models, options.tokenizer, options.base),
-                new ModelRegistry.Settings(options.device, options.memory, options.slots, options.waiting));
+        ModelRegistry registry = new ModelRegistry(
+                locations(options.models, options.tokenizer, options.base),
+                new ModelRegistry.Settings(options.device, options.memory, options.slots, options.maxQueued));
         ActorSystem<Void> system = null;
         try {
-            shelf.lease(null).toCompletableFuture().join().close();
+            registry.lease(null).toCompletableFuture().join().close();
             system = ActorSystem.create(Behaviors.empty(), "steel-serve", ServeSystemSettings.config());
             ServeServer.Address address = new ServeServer.Address(
                     options.host, options.port, loopback, options.tls, options.key, options.allowedHosts);
             return new Serving(
                     system,
-                    shelf,
-                    ServeServer.start(system, address, shelf, options.reasoning)
+                    registry,
+                    ServeServer.start(system, address, registry, options.reasoning)
                             .toCompletableFuture()
                             .join());
         } catch (CompletionException e) {
-            shelf.close();
+            registry.close();
             if (system != null) {
                 system.terminate();
             }
@@ -126,8 +126,8 @@ public final class Serving implements AutoCloseable {
     }
 
     /** Parses the model arguments. A name defaults to the last segment of the path. */
-    static List<ModelRegistry.Place> places(List<String> models, Path tokenizer, Path base) {
-        List<ModelRegistry.Place> places = new ArrayList<>();
+    static List<ModelRegistry.Place> locations(List<String> models, Path tokenizer, Path base) {
+        List<ModelRegistry.Place> locations = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String model : models) {
             int equals = model.indexOf('=');
@@ -139,13 +139,13 @@ public final class Serving implements AutoCloseable {
                 throw new IllegalArgumentException(
                         "two models are called " + name + ": give one another name, as in OTHER=" + path);
             }
-            places.add(new ModelRegistry.Place(name, path, tokenizer, base != null && isAdapter(path) ? base : null));
+            locations.add(new ModelRegistry.Place(name, path, tokenizer, base != null && isAdapter(path) ? base : null));
         }
-        if (base != null && places.stream().allMatch(place -> place.base() == null)) {
+        if (base != null && locations.stream().allMatch(location -> location.base() == null)) {
             throw new IllegalArgumentException(
                     "none of the models is a LoRA adapter, so there is no base model to replace: omit --base");
         }
-        return places;
+        return locations;
     }
 
     private static boolean isAdapter(Path model) {
@@ -163,12 +163,12 @@ public final class Serving implements AutoCloseable {
 
     /** Returns the model names, starting with the default. */
     public List<String> names() {
-        return shelf.names();
+        return registry.names();
     }
 
     /** Returns user-facing notes about the default model. */
     public List<String> notes() {
-        return shelf.loaded(shelf.names().get(0)).map(ServedModel::notes).orElse(List.of());
+        return registry.loaded(registry.names().get(0)).map(ServedModel::notes).orElse(List.of());
     }
 
     /** Waits up to 30 s for active requests, then shuts down. */

@@ -33,13 +33,13 @@ final class StopText {
         }
         for (int i = 0; i < piece.length(); i++) {
             held.append(piece.charAt(i));
-            int length = complete();
+            int length = matchLength();
             if (length > 0) {
                 found = true;
                 return take(held.length() - length);
             }
         }
-        return take(held.length() - begun());
+        return take(held.length() - partialMatchLength());
     }
 
     /** Flushes the held-back text when generation ends without a stop string. */
@@ -48,7 +48,7 @@ final class StopText {
     }
 
     /** Returns the length of the longest stop string at the end of the buffer, or 0. */
-    private int complete() {
+    private int matchLength() {
         int longest = 0;
         for (String stop : stops) {
             if (stop.length() > longest && endsWith(stop, stop.length())) {
@@ -59,7 +59,7 @@ final class StopText {
     }
 
     /** Returns the length of the longest suffix of the buffer that is a prefix of a stop string. */
-    private int begun() {
+    private int partialMatchLength() {
         int longest = 0;
         for (String stop : stops) {
             for (int length = Math.min(stop.length() - 1, held.length()); length > longest; length--) {

@@ -17,27 +17,27 @@ final class StreamedAnswer implements Choice.Reader {
     private final AnswerFormat format;
     private final BoundedSourceQueue<ByteString> events;
     private final Consumer<ObjectNode> usage;
-    private final Runnable over;
-    private int open;
+    private final Runnable onFinished;
+    private int unfinishedChoices;
     private boolean failed;
 
     /**
      * Sends each choice's opening event.
      *
      * @param usage adds token counts to a final event, or null if usage was not requested
-     * @param over called when generation has finished or failed
+     * @param onFinished called when generation has finished or failed
      */
     StreamedAnswer(
             int choices,
             AnswerFormat format,
             BoundedSourceQueue<ByteString> events,
             Consumer<ObjectNode> usage,
-            Runnable over) {
+            Runnable onFinished) {
         this.format = format;
         this.events = events;
         this.usage = usage;
-        this.over = over;
-        this.open = choices;
+        this.onFinished = onFinished;
+        this.unfinishedChoices = choices;
         for (int choice = 0; choice < choices; choice++) {
             ObjectNode opening = format.opening(choice);
             if (opening != null) {
@@ -60,9 +60,9 @@ final class StreamedAnswer implements Choice.Reader {
     }
 
     @Override
-    public synchronized void grow(int choice, String text, List<WrittenToken> tokens) {
+    public synchronized void onText(int choice, String text, List<WrittenToken> tokens) {
         if (!failed) {
-            send(format.piece(choice, text, tokens).toString());
+            send(format.delta(choice, text, tokens).toString());
         }
     }
 
@@ -86,8 +86,8 @@ final class StreamedAnswer implements Choice.Reader {
             return;
         }
         send(format.end(choice, reason).toString());
-        open--;
-        if (open == 0) {
+        unfinishedChoices--;
+        if (unfinishedChoices == 0) {
             if (usage != null) {
                 ObjectNode last = format.empty();
                 usage.accept(last);
@@ -95,7 +95,7 @@ final class StreamedAnswer implements Choice.Reader {
             }
             send("[DONE]");
             close();
-            over.run();
+            onFinished.run();
         }
     }
 
@@ -112,7 +112,7 @@ final class StreamedAnswer implements Choice.Reader {
                     .json()
                     .toString());
             close();
-            over.run();
+            onFinished.run();
         }
     }
 }

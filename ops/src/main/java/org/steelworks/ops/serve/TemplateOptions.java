@@ -14,7 +14,7 @@ final class TemplateOptions {
     private static final String THINKING = "enable_thinking";
     private static final String EFFORT = "reasoning_effort";
     private static final String KWARGS = "chat_template_kwargs";
-    private static final int MOST_OPTIONS = 64;
+    private static final int MAX_OPTIONS = 64;
     private static final Set<String> RESERVED =
             Set.of("messages", "tools", "documents", "add_generation_prompt", "bos_token", "eos_token");
     private static final Set<String> OFF = Set.of(
@@ -34,31 +34,31 @@ final class TemplateOptions {
      * Returns the template variables by name. A variable that the template does not use is rejected, unless it turns
      * something off or asks a reasoning model to think.
      *
-     * @param known whether the template uses a variable
-     * @param reasons whether the model supports reasoning
+     * @param templateUses whether the template uses a variable
+     * @param supportsReasoning whether the model supports reasoning
      */
-    static Map<String, JsonNode> of(Fields fields, Predicate<String> known, BooleanSupplier reasons) {
+    static Map<String, JsonNode> of(Fields fields, Predicate<String> templateUses, BooleanSupplier supportsReasoning) {
         Map<String, JsonNode> options = new HashMap<>();
         for (String name : List.of(EFFORT, "reasoning", "thinking", "think", "include_reasoning", THINKING)) {
             fields.node(name).ifPresent(value -> {
                 if (OFF.contains(value.toString())) {
                     options.put(THINKING, BooleanNode.FALSE);
                 } else if (turnsThinkingOn(value)
-                        && !isVariable(name, known)
-                        && (known.test(THINKING) || reasons.getAsBoolean())) {
+                        && !isVariable(name, templateUses)
+                        && (templateUses.test(THINKING) || supportsReasoning.getAsBoolean())) {
                     options.putIfAbsent(THINKING, BooleanNode.TRUE);
                 } else {
-                    options.put(name, checked(name, name, value, known));
+                    options.put(name, checked(name, name, value, templateUses));
                 }
             });
         }
-        fields.node(KWARGS).ifPresent(given -> {
-            Fields inside = Fields.inside(given, KWARGS);
-            if (given.size() > MOST_OPTIONS) {
-                throw ApiError.invalid(KWARGS, KWARGS + " has " + given.size() + " keys: give at most " + MOST_OPTIONS);
+        fields.node(KWARGS).ifPresent(kwargs -> {
+            Fields kwargFields = Fields.nested(kwargs, KWARGS);
+            if (kwargs.size() > MAX_OPTIONS) {
+                throw ApiError.invalid(KWARGS, KWARGS + " has " + kwargs.size() + " keys: give at most " + MAX_OPTIONS);
             }
-            given.fieldNames().forEachRemaining(name -> inside.node(name)
-                    .ifPresent(value -> options.put(name, checked(inside.at(name), name, value, known))));
+            kwargs.fieldNames().forEachRemaining(name -> kwargFields.node(name)
+                    .ifPresent(value -> options.put(name, checked(kwargFields.path(name), name, value, templateUses))));
         });
         return options;
     }
@@ -69,17 +69,17 @@ final class TemplateOptions {
     }
 
     /** Templates have the word "think" in their tags, and not as a variable. */
-    private static boolean isVariable(String name, Predicate<String> known) {
-        return !name.equals("think") && known.test(name);
+    private static boolean isVariable(String name, Predicate<String> templateUses) {
+        return !name.equals("think") && templateUses.test(name);
     }
 
-    private static JsonNode checked(String place, String name, JsonNode value, Predicate<String> known) {
+    private static JsonNode checked(String path, String name, JsonNode value, Predicate<String> templateUses) {
         if (RESERVED.contains(name)) {
-            throw ApiError.unsupported(place, place + " is not supported: the server sets this variable; omit it");
+            throw ApiError.unsupported(path, path + " is not supported: the server sets this variable; omit it");
         }
-        if (!OFF.contains(value.toString()) && !known.test(name)) {
+        if (!OFF.contains(value.toString()) && !templateUses.test(name)) {
             throw ApiError.unsupported(
-                    place, place + " is not supported: this model's chat template has no such setting; omit it");
+                    path, path + " is not supported: this model's chat template has no such setting; omit it");
         }
         return value;
     }

@@ -6,35 +6,35 @@ import java.util.List;
 /** Wraps a reader and records the times of its first and last event, for latency metrics. */
 final class Timing implements Choice.Reader {
     private final Choice.Reader reader;
-    private final long asked = System.nanoTime();
-    private volatile long first;
-    private volatile long last;
+    private final long startNs = System.nanoTime();
+    private volatile long firstEventNs;
+    private volatile long lastEventNs;
 
     Timing(Choice.Reader reader) {
         this.reader = reader;
     }
 
     @Override
-    public void grow(int choice, String text, List<WrittenToken> tokens) {
-        note();
-        reader.grow(choice, text, tokens);
+    public void onText(int choice, String text, List<WrittenToken> tokens) {
+        markEvent();
+        reader.onText(choice, text, tokens);
     }
 
     @Override
     public void reasoning(int choice, String text) {
-        note();
+        markEvent();
         reader.reasoning(choice, text);
     }
 
     @Override
     public void call(int choice, AnswerFormat.Call call) {
-        note();
+        markEvent();
         reader.call(choice, call);
     }
 
     @Override
     public void end(int choice, String reason) {
-        note();
+        markEvent();
         reader.end(choice, reason);
     }
 
@@ -43,17 +43,17 @@ final class Timing implements Choice.Reader {
         reader.fail(cause);
     }
 
-    private void note() {
-        last = System.nanoTime();
-        if (first == 0) {
-            first = last;
+    private void markEvent() {
+        lastEventNs = System.nanoTime();
+        if (firstEventNs == 0) {
+            firstEventNs = lastEventNs;
         }
     }
 
     /** Records the latency and token metrics, if any output was produced. */
-    void tell(ServeMetrics metrics, int promptTokens, int tokens) {
-        if (first != 0) {
-            metrics.written(promptTokens, tokens, Duration.ofNanos(first - asked), Duration.ofNanos(last - first));
+    void recordMetrics(ServeMetrics metrics, int promptTokens, int tokens) {
+        if (firstEventNs != 0) {
+            metrics.recordCompletion(promptTokens, tokens, Duration.ofNanos(firstEventNs - startNs), Duration.ofNanos(lastEventNs - firstEventNs));
         }
     }
 }

@@ -30,12 +30,12 @@ record ToolOptions(
             add(tool.object("function"), functions);
             definitions.add(tool.json());
         }
-        List<Fields> older = fields.objects("functions");
-        boolean legacy = !older.isEmpty();
+        List<Fields> legacyFunctions = fields.objects("functions");
+        boolean legacy = !legacyFunctions.isEmpty();
         if (legacy && !functions.isEmpty()) {
             throw ApiError.invalid("functions", "functions is the older form of tools: give one of them");
         }
-        for (Fields function : older) {
+        for (Fields function : legacyFunctions) {
             add(function, functions);
             definitions.addObject().put("type", "function").set("function", function.json());
         }
@@ -45,15 +45,15 @@ record ToolOptions(
                 : "tool_choice";
         JsonNode choice = fields.ignore("tool_choice").node(field).orElse(TextNode.valueOf("auto"));
         boolean parallel = fields.flag("parallel_tool_calls");
-        JsonNode given = functions.isEmpty() ? null : definitions;
+        JsonNode templateTools = functions.isEmpty() ? null : definitions;
         if (choice.isObject() && !choice.isEmpty()) {
-            return new ToolOptions(given, named(fields.object(field), functions), true, false, legacy);
+            return new ToolOptions(templateTools, named(fields.object(field), functions), true, false, legacy);
         }
         return switch (choice.isContainerNode() && choice.isEmpty() ? "auto" : choice.asText()) {
-            case "none", "false" -> new ToolOptions(given, Map.of(), false, false, legacy);
+            case "none", "false" -> new ToolOptions(templateTools, Map.of(), false, false, legacy);
             case "auto" ->
                 new ToolOptions(
-                        given,
+                        templateTools,
                         functions,
                         false,
                         !legacy
@@ -65,7 +65,7 @@ record ToolOptions(
                     throw ApiError.invalid(field, field + " requires a call, but tools is empty: give a function");
                 }
                 // a small model that is made to call tends to repeat the call, so several are allowed only on request
-                yield new ToolOptions(given, functions, true, parallel && !legacy, legacy);
+                yield new ToolOptions(templateTools, functions, true, parallel && !legacy, legacy);
             }
             default -> throw ApiError.invalid(field, field + " must be none, auto, required or a named function");
         };
@@ -78,7 +78,7 @@ record ToolOptions(
         }
         if (functions.put(function.name(), function) != null) {
             throw ApiError.invalid(
-                    function.at("name"), function.at("name") + " repeats '" + function.name() + "': rename one");
+                    function.path("name"), function.path("name") + " repeats '" + function.name() + "': rename one");
         }
     }
 
@@ -88,7 +88,7 @@ record ToolOptions(
         String name = function.name();
         if (!functions.containsKey(name)) {
             throw ApiError.invalid(
-                    function.at("name"), function.at("name") + " is '" + name + "', which is not among the tools");
+                    function.path("name"), function.path("name") + " is '" + name + "', which is not among the tools");
         }
         return Map.of(name, functions.get(name));
     }

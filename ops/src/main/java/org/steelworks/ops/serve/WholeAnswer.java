@@ -16,13 +16,13 @@ final class WholeAnswer implements Choice.Reader {
 
     private final List<Part> parts = new ArrayList<>();
     private final CompletableFuture<List<AnswerFormat.Text>> done = new CompletableFuture<>();
-    private int open;
+    private int unfinishedChoices;
 
     WholeAnswer(int choices) {
         for (int i = 0; i < choices; i++) {
             parts.add(new Part());
         }
-        open = choices;
+        unfinishedChoices = choices;
     }
 
     /** Completes when every choice has finished. */
@@ -31,7 +31,7 @@ final class WholeAnswer implements Choice.Reader {
     }
 
     @Override
-    public synchronized void grow(int choice, String text, List<WrittenToken> tokens) {
+    public synchronized void onText(int choice, String text, List<WrittenToken> tokens) {
         parts.get(choice).text.append(text);
         parts.get(choice).tokens.addAll(tokens);
     }
@@ -49,8 +49,8 @@ final class WholeAnswer implements Choice.Reader {
     @Override
     public synchronized void end(int choice, String reason) {
         parts.get(choice).reason = reason;
-        open--;
-        if (open == 0) {
+        unfinishedChoices--;
+        if (unfinishedChoices == 0) {
             done.complete(parts.stream()
                     .map(part -> new AnswerFormat.Text(
                             part.text.toString(), part.reasoning.toString(), part.tokens, part.calls, part.reason))

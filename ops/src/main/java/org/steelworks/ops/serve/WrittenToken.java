@@ -7,6 +7,6 @@ import org.steelworks.gpu.generate.TopLogProbs;
  * A token in a response.
  *
  * @param offset its position in the text, in code points
- * @param thought its logprob and top alternatives; empty for the first token of an echoed prompt
+ * @param logprobs its logprob and top alternatives; empty for the first token of an echoed prompt
  */
-record WrittenToken(int id, int offset, Optional<TopLogProbs> thought) {}
+record WrittenToken(int id, int offset, Optional<TopLogProbs> logprobs) {}

@@ -71,7 +71,7 @@ class ArchitectureTest {
         "org.steelworks.eval.score..",
     };
 
-    private static final List<String> WORLD = List.of(
+    private static final List<String> IMPURE_CLASSES = List.of(
             "java.nio.file.Files",
             "java.nio.channels.FileChannel",
             "java.io.FileInputStream",
@@ -87,7 +87,7 @@ class ArchitectureTest {
             "java.util.concurrent.Executors");
 
     /** Class name suffixes that do not describe a purpose. */
-    private static final List<String> EMPTY_NAMES =
+    private static final List<String> VAGUE_SUFFIXES =
             List.of("Util", "Utils", "Helper", "Helpers", "Manager", "Processor", "Impl", "Common");
 
     /** Classes outside commands and drills that sleep between polls. Do not add to this list. */
@@ -108,7 +108,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void allModulesAreLookedAt() {
+    void allModulesAreImported() {
         for (String module : List.of("core", "text", "data", "gpu", "checkpoint", "eval", "ops")) {
             assertThat(code.that(resideInAPackage("org.steelworks." + module + "..")))
                     .as(module)
@@ -117,7 +117,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void coreKnowsNobody() {
+    void coreDependsOnNoOtherModule() {
         check(noClasses()
                 .that()
                 .resideInAPackage("org.steelworks.core..")
@@ -133,27 +133,27 @@ class ArchitectureTest {
     }
 
     @Test
-    void textKnowsNobody() {
-        check(knowsOnly("org.steelworks.text.."));
+    void textDependsOnNoOtherModule() {
+        check(dependsOnlyOn("org.steelworks.text.."));
     }
 
     @Test
-    void dataKnowsCoreAndTextAlone() {
-        check(knowsOnly("org.steelworks.data..", "org.steelworks.core..", "org.steelworks.text.."));
+    void dataDependsOnlyOnCoreAndText() {
+        check(dependsOnlyOn("org.steelworks.data..", "org.steelworks.core..", "org.steelworks.text.."));
     }
 
     @Test
-    void gpuKnowsCoreAlone() {
-        check(knowsOnly("org.steelworks.gpu..", "org.steelworks.core.."));
+    void gpuDependsOnlyOnCore() {
+        check(dependsOnlyOn("org.steelworks.gpu..", "org.steelworks.core.."));
     }
 
     @Test
-    void checkpointKnowsCoreAlone() {
-        check(knowsOnly("org.steelworks.checkpoint..", "org.steelworks.core.."));
+    void checkpointDependsOnlyOnCore() {
+        check(dependsOnlyOn("org.steelworks.checkpoint..", "org.steelworks.core.."));
     }
 
     @Test
-    void nobodyKnowsOps() {
+    void noModuleDependsOnOps() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackage("org.steelworks.ops..")
@@ -170,11 +170,11 @@ class ArchitectureTest {
                 .or(describe("are decisions", ArchitectureTest::isDecision))
                 .should()
                 .dependOnClassesThat(
-                        describe("files, sockets, clocks, threads, logs or frameworks", ArchitectureTest::isWorld)));
+                        describe("files, sockets, clocks, threads, logs or frameworks", ArchitectureTest::isImpure)));
     }
 
     @Test
-    void purePackagesKnowPurePackages() {
+    void purePackagesDependOnlyOnPurePackages() {
         check(noClasses()
                 .that()
                 .resideInAnyPackage(PURE)
@@ -195,7 +195,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void engineStaysBehindItsBorder() {
+    void djlIsConfinedToItsWrapperPackages() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages(
@@ -206,7 +206,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void tokenizerLibraryAloneInTokens() {
+    void tokensPackageUsesOnlyDjlTokenizers() {
         check(noClasses()
                 .that()
                 .resideInAPackage("org.steelworks.text.tokens..")
@@ -216,7 +216,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void transportStaysBehindItsBorder() {
+    void aeronIsConfinedToItsPackage() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackage("org.steelworks.core.aeron..")
@@ -226,7 +226,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void deploymentConfigurationStaysAtTheTop() {
+    void configIsConfinedToSettingsAndWiring() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages("org.steelworks.ops.node.wiring..", "org.steelworks.core.node..")
@@ -242,13 +242,13 @@ class ArchitectureTest {
     }
 
     @Test
-    void namesSayWhatAClassIsFor() {
+    void classNamesAreDescriptive() {
         check(classes()
                 .should()
                 .haveSimpleNameNotEndingWith("Impl")
                 .andShould(com.tngtech.archunit.lang.conditions.ArchConditions.have(describe(
                         "a name that says something",
-                        c -> EMPTY_NAMES.stream().noneMatch(c.getSimpleName()::endsWith)
+                        c -> VAGUE_SUFFIXES.stream().noneMatch(c.getSimpleName()::endsWith)
                                 && !(c.getModifiers().contains(JavaModifier.ABSTRACT)
                                         && c.getSimpleName().startsWith("Base"))))));
     }
@@ -268,7 +268,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void nobodySleeps() {
+    void onlyListedClassesSleep() {
         check(noClasses().should().callMethod(Thread.class, "sleep", long.class));
         check(noClasses()
                 .that()
@@ -346,7 +346,7 @@ class ArchitectureTest {
         rule.check(code);
     }
 
-    private static ArchRule knowsOnly(String module, String... others) {
+    private static ArchRule dependsOnlyOn(String module, String... others) {
         return noClasses()
                 .that()
                 .resideInAPackage(module)
@@ -368,7 +368,7 @@ class ArchitectureTest {
                 .orElse(false);
     }
 
-    private static boolean isWorld(JavaClass type) {
+    private static boolean isImpure(JavaClass type) {
         DescribedPredicate<JavaClass> frameworks = resideInAnyPackage(
                 "org.apache.pekko..",
                 "io.aeron..",
@@ -378,6 +378,6 @@ class ArchitectureTest {
                 "ch.qos..",
                 "java.net..",
                 "java.util.logging..");
-        return frameworks.test(type) || WORLD.contains(type.getName());
+        return frameworks.test(type) || IMPURE_CLASSES.contains(type.getName());
     }
 }

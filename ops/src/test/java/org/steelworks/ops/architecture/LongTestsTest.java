@@ -18,7 +18,7 @@ class LongTestsTest {
             Pattern.compile("(?m)^ *@Tag\\(\"long\"\\)$|^(final )?class .* implements Fuzzed");
 
     @Test
-    void shouldListEveryTestThatIsTaggedLongAndNoneThatIsGone() throws IOException {
+    void shouldListAllLongTestsAndNoDeletedOnes() throws IOException {
         List<String> listed = Files.readAllLines(HOME.resolve(".ci/long-tests")).stream()
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .map(line -> line.split(" +"))

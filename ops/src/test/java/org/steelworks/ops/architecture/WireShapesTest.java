@@ -32,36 +32,36 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol;
  * protocol number.
  */
 class WireShapesTest {
-    private static final Path KEPT = Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
+    private static final Path GOLDEN_FILE = Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
     private static final Path FRAMES = Path.of("../cluster-core/src/main/sbe/steel-frames.xml");
-    private static final String OURS = "org.steelworks.";
+    private static final String PACKAGE_PREFIX = "org.steelworks.";
 
     @Test
-    void shouldHaveTheShapesThatTheProtocolsNumberStandsFor() throws IOException {
-        List<String> now = new ArrayList<>(List.of("protocol " + WireProtocol.version()));
+    void shouldMatchTheSchemasRecordedForTheProtocolNumber() throws IOException {
+        List<String> actual = new ArrayList<>(List.of("protocol " + WireProtocol.version()));
         for (KryoRegistry.Entry entry : KryoRegistry.standard().entries()) {
-            now.add(entry.id() + " " + shape(entry.type()));
+            actual.add(entry.id() + " " + shape(entry.type()));
         }
-        jackson().forEach(type -> now.add(shape(type)));
-        now.addAll(frames());
+        jacksonTypes().forEach(type -> actual.add(shape(type)));
+        actual.addAll(frames());
         if (Boolean.getBoolean("steel.wire.write")) {
-            Files.write(KEPT, now);
+            Files.write(GOLDEN_FILE, actual);
         }
 
-        assertThat(now)
+        assertThat(actual)
                 .as(
                         "What nodes say to each other has changed. If a node of the last commit would misunderstand it, or cannot"
                                 + " read what it needs, raise WireProtocol.MESSAGES, or for frames the version in steel-frames.xml:"
                                 + " such nodes then wait outside and say why. In any case run this test once with"
-                                + " -Dsteel.wire.write=true, and commit " + KEPT)
-                .isEqualTo(Files.readAllLines(KEPT));
+                                + " -Dsteel.wire.write=true, and commit " + GOLDEN_FILE)
+                .isEqualTo(Files.readAllLines(GOLDEN_FILE));
     }
 
     /**
      * Returns the Jackson-serialized messages, which have no Kryo id, and the types that they contain, sorted by name.
      */
-    private static List<Class<?>> jackson() {
-        Deque<Class<?>> open = new ArrayDeque<>();
+    private static List<Class<?>> jacksonTypes() {
+        Deque<Class<?>> pending = new ArrayDeque<>();
         for (JavaClass type : new ClassFileImporter()
                 .withImportOption(location -> !location.contains("/test-classes/"))
                 .importPackages("org.steelworks")) {
@@ -75,37 +75,37 @@ class WireShapesTest {
                     .stream()
                     .anyMatch(type::isAssignableTo);
             if (message) {
-                open.add(type.reflect());
+                pending.add(type.reflect());
             }
         }
         TreeSet<String> names = new TreeSet<>();
         List<Class<?>> found = new ArrayList<>();
-        while (!open.isEmpty()) {
-            Class<?> type = open.remove();
-            if (type.getName().startsWith(OURS) && names.add(type.getName())) {
+        while (!pending.isEmpty()) {
+            Class<?> type = pending.remove();
+            if (type.getName().startsWith(PACKAGE_PREFIX) && names.add(type.getName())) {
                 if (type.isRecord() || type.isEnum()) {
                     found.add(type);
                 }
                 if (type.isSealed()) {
-                    open.addAll(List.of(type.getPermittedSubclasses()));
+                    pending.addAll(List.of(type.getPermittedSubclasses()));
                 }
                 if (type.isRecord()) {
                     for (RecordComponent part : type.getRecordComponents()) {
-                        classes(part.getGenericType(), open);
+                        collectClasses(part.getGenericType(), pending);
                     }
                 }
             }
         }
-        found.sort((one, other) -> one.getName().compareTo(other.getName()));
+        found.sort((left, right) -> left.getName().compareTo(right.getName()));
         return found;
     }
 
-    private static void classes(Type type, Deque<Class<?>> into) {
+    private static void collectClasses(Type type, Deque<Class<?>> into) {
         if (type instanceof Class<?> plain) {
             into.add(plain);
         } else if (type instanceof ParameterizedType generic) {
             for (Type argument : generic.getActualTypeArguments()) {
-                classes(argument, into);
+                collectClasses(argument, into);
             }
         }
     }
@@ -113,13 +113,13 @@ class WireShapesTest {
     private static String shape(Class<?> type) {
         String parts = type.isEnum()
                 ? Arrays.stream(type.getEnumConstants())
-                        .map(one -> ((Enum<?>) one).name())
+                        .map(constant -> ((Enum<?>) constant).name())
                         .collect(Collectors.joining(", "))
                 : Arrays.stream(type.getRecordComponents())
                         .map(part ->
                                 part.getGenericType().getTypeName().replaceAll("[a-z]+\\.", "") + " " + part.getName())
                         .collect(Collectors.joining(", "));
-        return type.getName().substring(OURS.length()) + "(" + parts + ")";
+        return type.getName().substring(PACKAGE_PREFIX.length()) + "(" + parts + ")";
     }
 
     private static List<String> frames() throws IOException {

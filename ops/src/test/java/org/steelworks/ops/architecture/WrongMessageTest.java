@@ -44,7 +44,7 @@ import org.steelworks.ops.transfer.copy.CopyProtocol;
 @ExtendWith(SeedExtension.class)
 @Faults({65, 66})
 class WrongMessageTest implements Fuzzed {
-    private static final long MOST_MEMORY = 16L << 20;
+    private static final long MAX_MEMORY = 16L << 20;
     private static final RunId RUN = new RunId("run-1");
     private static final JobId JOB = new JobId("pretrain-0001");
     private static final Member MEMBER = new Member(new WorkerId("node-1", 0), 1_700_000_000_000L);
@@ -54,7 +54,7 @@ class WrongMessageTest implements Fuzzed {
         ActorTestKit kit = ActorTestKit.create();
         try {
             for (WrongInputs inputs : inputs(kit)) {
-                inputs.give(500, random);
+                inputs.run(500, random);
             }
         } finally {
             kit.shutdownTestKit();
@@ -77,14 +77,14 @@ class WrongMessageTest implements Fuzzed {
             all.add(new WrongInputs(
                     List.of(sample),
                     Exception.class,
-                    MOST_MEMORY,
+                    MAX_MEMORY,
                     input -> read(serialization, input, serializer, manifest)));
         }
         return all;
     }
 
-    private static Object read(Serialization serialization, byte[] bytes, Serializer by, String manifest) {
-        return serialization.deserialize(bytes, by.identifier(), manifest).get();
+    private static Object read(Serialization serialization, byte[] bytes, Serializer serializer, String manifest) {
+        return serialization.deserialize(bytes, serializer.identifier(), manifest).get();
     }
 
     private static List<Object> messages(ActorTestKit kit) {

@@ -27,7 +27,7 @@ public final class TestBrowser implements AutoCloseable {
         return new Visit(context(language, width, height));
     }
 
-    /** Opens a new session with the axe accessibility checker loaded, for {@link Visit#seriousFaults}. */
+    /** Opens a new session with the axe accessibility checker loaded, for {@link Visit#accessibilityViolations}. */
     public Visit audit(String language, int width, int height) {
         BrowserContext context = context(language, width, height);
         try (InputStream script = TestBrowser.class.getResourceAsStream("/axe.min.js")) {

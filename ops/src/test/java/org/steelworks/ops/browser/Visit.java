@@ -13,7 +13,7 @@ public final class Visit {
     private final BrowserContext context;
     private final Page page;
     private final List<String> requests = Collections.synchronizedList(new ArrayList<>());
-    private final List<String> complaints = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> consoleErrors = Collections.synchronizedList(new ArrayList<>());
 
     Visit(BrowserContext context) {
         this.context = context;
@@ -25,10 +25,10 @@ public final class Visit {
         });
         page.onConsoleMessage(message -> {
             if (message.type().equals("error") || message.type().equals("warning")) {
-                complaints.add(message.text());
+                consoleErrors.add(message.text());
             }
         });
-        page.onPageError(complaints::add);
+        page.onPageError(consoleErrors::add);
     }
 
     public Page page() {
@@ -40,22 +40,22 @@ public final class Visit {
     }
 
     /** Discards expected console errors that contain one of the texts. Without arguments, discards all. */
-    public void forgive(String... texts) {
-        complaints.removeIf(
-                complaint -> texts.length == 0 || List.of(texts).stream().anyMatch(complaint::contains));
+    public void ignoreErrors(String... texts) {
+        consoleErrors.removeIf(
+                error -> texts.length == 0 || List.of(texts).stream().anyMatch(error::contains));
     }
 
     /** Returns the serious and critical accessibility violations. */
-    public List<?> seriousFaults() {
+    public List<?> accessibilityViolations() {
         return (List<?>) page.evaluate("async () => (await axe.run()).violations"
                 + ".filter(fault => ['serious', 'critical'].includes(fault.impact))"
                 + ".map(fault => fault.id + ': ' + fault.nodes[0].html)");
     }
 
     /** Closes the session, and asserts that all requests went to this server and that no console errors remain. */
-    public void closeQuietly(String server) {
+    public void closeAndVerify(String server) {
         context.close();
         assertThat(requests).isNotEmpty().allSatisfy(url -> assertThat(url).startsWith(server));
-        assertThat(complaints).isEmpty();
+        assertThat(consoleErrors).isEmpty();
     }
 }

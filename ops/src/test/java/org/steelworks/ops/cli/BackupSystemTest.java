@@ -39,7 +39,7 @@ class BackupSystemTest {
         return ((JobAnswer.Found) node.ask(replyTo -> new JobScheduler.Get(id, replyTo))).job();
     }
 
-    private JobId trained(LocalNode node) throws IOException {
+    private JobId trainJob(LocalNode node) throws IOException {
         Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), STEPS);
         String text = Files.readString(recipe);
         JobAnswer answer = node.ask(replyTo -> new JobScheduler.Submit(
@@ -52,18 +52,18 @@ class BackupSystemTest {
     }
 
     @Test
-    void jobsAndRunsComeBack() throws Exception {
+    void shouldRestoreJobsAndRuns() throws Exception {
         Path file = dir.resolve("node.zip");
         JobId id;
         try (LocalNode node = start()) {
-            id = trained(node);
+            id = trainJob(node);
             CliRun running = CliRun.of("backup", dir.resolve("node"), "--out", file);
             assertThat(running.exitCode()).isNotZero();
             assertThat(running.err()).contains("is running: stop it first");
 
             CliRun support = CliRun.of("support", dir.resolve("node"), "--out", dir.resolve("support.zip"));
             assertThat(support.exitCode()).as(support.err()).isZero();
-            handsOnNoToken(Files.readString(node.tokenFile()).strip(), id);
+            assertSupportBundleHasNoToken(Files.readString(node.tokenFile()).strip(), id);
         }
         assertThat(file).doesNotExist();
         CliRun saved = CliRun.of("backup", dir.resolve("node"), "--out", file);
@@ -71,7 +71,7 @@ class BackupSystemTest {
         assertThat(CliRun.of("restore", file).err()).contains("already exists: move it away first");
         new DirectoryStore(dir).delete("node");
 
-        aDamagedFileIsRefused(file);
+        assertDamagedBackupIsRejected(file);
         CliRun restored = CliRun.of("restore", file);
 
         assertThat(restored.exitCode()).as(restored.err()).isZero();
@@ -83,7 +83,7 @@ class BackupSystemTest {
         }
     }
 
-    private void handsOnNoToken(String token, JobId id) throws IOException {
+    private void assertSupportBundleHasNoToken(String token, JobId id) throws IOException {
         try (ZipFile zip = new ZipFile(dir.resolve("support.zip").toFile())) {
             assertThat(zip.stream().map(entry -> entry.getName()).collect(Collectors.toSet()))
                     .contains("version.json", "doctor.txt", "status.json", "jobs/" + id + "/events.jsonl")
@@ -97,7 +97,7 @@ class BackupSystemTest {
         }
     }
 
-    private void aDamagedFileIsRefused(Path file) throws IOException {
+    private void assertDamagedBackupIsRejected(Path file) throws IOException {
         Path damaged = Files.copy(file, dir.resolve("damaged.zip"));
         try (RandomAccessFile bytes = new RandomAccessFile(damaged.toFile(), "rw")) {
             bytes.seek(bytes.length() / 2);

@@ -59,8 +59,8 @@ class BaseModelTest {
         steel("export", run, "--out", export);
 
         assertThat(export.resolve("chat_template.jinja")).content().contains("</s>");
-        for (Path asked : List.of(model, run, export)) {
-            assertThat(OnePromptTest.asked(asked)).isEqualTo("User: Tide?\n\nAssistant:");
+        for (Path source : List.of(model, run, export)) {
+            assertThat(OnePromptTest.inferencePrompt(source)).isEqualTo("User: Tide?\n\nAssistant:");
         }
     }
 
@@ -96,11 +96,11 @@ class BaseModelTest {
     @Test
     void shouldChooseTheTemplateBeforeTheVocabularyIsDownloaded() throws IOException {
         Files.delete(model.resolve("vocab.json"));
-        String named = "model.tokenizer=" + model;
+        String tokenizerOverride = "model.tokenizer=" + model;
 
-        assertThat(read("sft", named).training().examples().template()).isEqualTo("qwen");
+        assertThat(read("sft", tokenizerOverride).training().examples().template()).isEqualTo("qwen");
         removeChatMl();
-        assertThat(read("sft", named).training().examples().template()).isEqualTo("plain");
+        assertThat(read("sft", tokenizerOverride).training().examples().template()).isEqualTo("plain");
     }
 
     @Test
@@ -144,8 +144,8 @@ class BaseModelTest {
         Path run = Files.createDirectory(folder.resolve("run"));
 
         assertThat(List.of(warnings(lora), TuningRun.examples(TuningRun.prepared(lora.training(), run), run)))
-                .allSatisfy(said ->
-                        assertThat(said).contains("warning: ", "end token <|im_end|>", "data.template to plain"));
+                .allSatisfy(output ->
+                        assertThat(output).contains("warning: ", "end token <|im_end|>", "data.template to plain"));
         assertThat(warnings(read("sft"))).isEmpty();
         assertThat(warnings(read("sft", "lora.rank=2", "data.template=plain"))).isEmpty();
     }
@@ -197,27 +197,27 @@ class BaseModelTest {
     }
 
     private static String warnings(Recipe recipe) {
-        StringWriter said = new StringWriter();
-        RecipeWarnings.printEndToken(recipe, new PrintWriter(said));
-        return said.toString();
+        StringWriter output = new StringWriter();
+        RecipeWarnings.printEndToken(recipe, new PrintWriter(output));
+        return output.toString();
     }
 
     private static Set<Integer> rolloutEnds(RunSpec.Training run) {
         try (AnswerJudge judge = AnswerJudge.of(new RunSetup(
                 null, run.model().spec(), run.train(), 1, run.model().init(), "", 1, 0, run.objective()))) {
-            return judge.ends();
+            return judge.stopTokens();
         }
     }
 
     private String answer(String prompt, String generated) throws IOException {
-        try (Tokenizer words = Tokenizer.open(model)) {
-            TokenText text = TokenText.answering(words, words.encode(prompt));
-            return IntStream.of(words.encode(generated)).mapToObj(text::add).collect(Collectors.joining());
+        try (Tokenizer tokenizer = Tokenizer.open(model)) {
+            TokenText text = TokenText.answering(tokenizer, tokenizer.encode(prompt));
+            return IntStream.of(tokenizer.encode(generated)).mapToObj(text::add).collect(Collectors.joining());
         }
     }
 
-    private Recipe read(String kind, String... sets) throws IOException {
-        return OnePromptTest.read(recipe(kind), List.of(sets));
+    private Recipe read(String kind, String... overrides) throws IOException {
+        return OnePromptTest.read(recipe(kind), List.of(overrides));
     }
 
     private Path recipe(String kind) throws IOException {
@@ -234,8 +234,8 @@ class BaseModelTest {
     }
 
     private String text(JsonNode ids) throws IOException {
-        try (Tokenizer words = Tokenizer.open(model)) {
-            return words.decode(
+        try (Tokenizer tokenizer = Tokenizer.open(model)) {
+            return tokenizer.decode(
                     StreamSupport.stream(ids.spliterator(), false)
                             .mapToInt(JsonNode::asInt)
                             .filter(id -> id >= 0)

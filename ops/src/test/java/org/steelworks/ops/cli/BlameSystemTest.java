@@ -77,7 +77,7 @@ class BlameSystemTest {
                 "--set=train.steps=" + STEPS,
                 "--set=data.order=sequential",
                 "--set=checkpoint.keep_every=20"));
-        run = finished(JOB);
+        run = awaitSuccess(JOB);
     }
 
     /** The junk starts in the second block of the spike's step, and fills about two blocks. */
@@ -140,7 +140,7 @@ class BlameSystemTest {
 
         List<String> skip = new ArrayList<>();
         blame.path("skip").forEach(sample -> skip.add(sample.asText()));
-        Path fork = finished(Steel.ok(remote("fork", JOB, "--at", SPIKE - 1, "--skip", String.join(",", skip)))
+        Path fork = awaitSuccess(Steel.ok(remote("fork", JOB, "--at", SPIKE - 1, "--skip", String.join(",", skip)))
                 .strip());
 
         assertThat(lossSpikes(fork)).doesNotContain(SPIKE, SPIKE + 1);
@@ -151,7 +151,7 @@ class BlameSystemTest {
 
     private static List<Integer> lossSpikes(Path dir) throws IOException {
         return Steel.json("blame", dir, "--json").path("spikes").findParents("usual_loss").stream()
-                .map(one -> one.path("step").asInt())
+                .map(spike -> spike.path("step").asInt())
                 .toList();
     }
 
@@ -165,21 +165,21 @@ class BlameSystemTest {
             page.fill("#fork [name=set]", "train.global_batch=4");
             page.click("#fork button");
             page.waitForSelector("#fork .answer.bad:has-text('train.global_batch cannot change')");
-            first.forgive("409");
+            first.ignoreErrors("409");
             page.fill("#fork [name=set]", "train.optimizer.lr=1e-3 train.optimizer.betas=[0.9, 0.99]");
             page.click("#fork button");
             page.waitForURL(url + "/ui/runs/pretrain-0003");
-            finished("pretrain-0003");
-            first.closeQuietly(url);
+            awaitSuccess("pretrain-0003");
+            first.closeAndVerify(url);
             for (String language : List.of("en-US", "zh-CN")) {
                 for (int width : List.of(1280, 390)) {
-                    look(signedIn(browser, language, width), language + "-" + width);
+                    checkPages(signedIn(browser, language, width), language + "-" + width);
                 }
             }
         }
     }
 
-    private static void look(Visit visit, String name) {
+    private static void checkPages(Visit visit, String name) {
         Page page = visit.page();
         assertThat(page.locator("#forks ul ul li").count()).isEqualTo(2);
         check(visit, "forks-" + name);
@@ -201,11 +201,11 @@ class BlameSystemTest {
         assertThat(page.innerText("#samples")).contains(JUNK + ":1");
         assertThat(page.locator("#samples b, #samples script").count()).isZero();
         check(visit, "samples-" + name);
-        visit.closeQuietly(url);
+        visit.closeAndVerify(url);
     }
 
     private static void check(Visit visit, String picture) {
-        assertThat(visit.seriousFaults()).isEmpty();
+        assertThat(visit.accessibilityViolations()).isEmpty();
         assertThat(visit.page().evaluate("document.documentElement.scrollWidth <= innerWidth"))
                 .isEqualTo(true);
         visit.page()
@@ -248,7 +248,7 @@ class BlameSystemTest {
         }
     }
 
-    private static Path finished(String id) throws IOException {
+    private static Path awaitSuccess(String id) throws IOException {
         await(() ->
                 Steel.json(remote("job", id, "--json")).path("state").asText().matches("succeeded|failed"));
         JsonNode job = Steel.json(remote("job", id, "--json"));

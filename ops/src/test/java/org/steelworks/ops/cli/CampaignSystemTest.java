@@ -38,9 +38,9 @@ class CampaignSystemTest {
     private static final int WORKERS = LONG ? 4 : 2;
     private static final double MEAN_SECONDS = LONG ? 1.8 : 6;
     /** The worker count at the start of each part of the long form. */
-    private static final List<Integer> PARTS = List.of(1, 4, 2, 3);
+    private static final List<Integer> WORKERS_PER_PART = List.of(1, 4, 2, 3);
     // detects a lost machine sooner than in production, where a saturated CPU can look like a failure
-    private static final String[] SOON = {"-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s"};
+    private static final String[] FAST_FAILURE_DETECTION = {"-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s"};
 
     @TempDir
     private Path dir;
@@ -79,16 +79,16 @@ class CampaignSystemTest {
     /** Kills all workers at once, so that every machine needs a copy of a checkpoint. */
     private static void loseAllState(LabRun commands, Campaign campaign, StepClock steps) throws IOException {
         await("a checkpoint").atMost(LabRun.DEADLINE).until(() -> {
-            steps.look(campaign.now());
+            steps.poll(campaign.now());
             return steps.last() > DrillRun.CHECKPOINT_EVERY + 1;
         });
         for (int machine = 1; machine <= MACHINES; machine++) {
             commands.lab().workers(machine).forEach(ProcessHandle::destroyForcibly);
         }
-        long lost = steps.last();
+        long stepAtFailure = steps.last();
         await("the run goes on from it").atMost(LabRun.DEADLINE).until(() -> {
-            steps.look(campaign.now());
-            return steps.last() > lost + 1;
+            steps.poll(campaign.now());
+            return steps.last() > stepAtFailure + 1;
         });
     }
 
@@ -103,14 +103,14 @@ class CampaignSystemTest {
                 });
     }
 
-    private static List<Observed> suffer(Campaign campaign, long seed, double seconds) throws Exception {
+    private static List<Observed> injectFaults(Campaign campaign, long seed, double seconds) throws Exception {
         return campaign.run(FaultPlan.of(seed, MEAN_SECONDS, seconds, MACHINES, WORKERS, LONG), 120);
     }
 
-    private static List<FaultKind> done(List<Observed> faults) {
+    private static List<FaultKind> injectedKinds(List<Observed> faults) {
         return faults.stream()
-                .filter(one -> one.note().isEmpty())
-                .map(one -> one.fault().kind())
+                .filter(result -> result.note().isEmpty())
+                .map(result -> result.fault().kind())
                 .toList();
     }
 
@@ -118,28 +118,28 @@ class CampaignSystemTest {
      * Runs the campaign in parts. A fault is skipped if its machine is already down, so each part is sized for its
      * share of the faults that remain to be injected.
      */
-    private static List<Observed> inParts(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
+    private static List<Observed> runInParts(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
             throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
         List<Observed> faults = new ArrayList<>();
-        for (int part = 0; part < PARTS.size() || done(faults).size() < FAULTS; part++) {
-            if (part < PARTS.size()) {
-                int workers = PARTS.get(part);
+        for (int part = 0; part < WORKERS_PER_PART.size() || injectedKinds(faults).size() < FAULTS; part++) {
+            if (part < WORKERS_PER_PART.size()) {
+                int workers = WORKERS_PER_PART.get(part);
                 await("the run is scaled").atMost(LabRun.DEADLINE).until(() -> scale.to(workers));
                 awaitWorkers(campaign, steps, workers);
             }
-            int share = (FAULTS - done(faults).size()) / Math.max(1, PARTS.size() - part);
-            faults.addAll(suffer(campaign, seeds.nextLong(), MEAN_SECONDS * (1.2 * share + 3)));
+            int share = (FAULTS - injectedKinds(faults).size()) / Math.max(1, WORKERS_PER_PART.size() - part);
+            faults.addAll(injectFaults(campaign, seeds.nextLong(), MEAN_SECONDS * (1.2 * share + 3)));
         }
-        assertThat(done(faults)).contains(FaultKind.values());
+        assertThat(injectedKinds(faults)).contains(FaultKind.values());
         return faults;
     }
 
     @Test
-    void shouldEndWithTheBitsOfACalmRun() throws Exception {
+    void shouldMatchAFaultFreeRunBitForBit() throws Exception {
         long seed = Long.getLong("steel.seed", 5);
         try (LabRun commands =
-                LONG ? LabRun.shared(dir.resolve("lab"), 1, SOON) : new LabRun(dir.resolve("lab"), SOON)) {
+                LONG ? LabRun.withSharedDatabase(dir.resolve("lab"), 1, FAST_FAILURE_DETECTION) : new LabRun(dir.resolve("lab"), FAST_FAILURE_DETECTION)) {
             Path recipe = commands.machinesWithDrillRun(MACHINES);
             List<TrainedRun> runs = commands.submitted(recipe);
             StepClock steps = new StepClock(runs.stream().map(TrainedRun::dir).toArray(Path[]::new));
@@ -152,18 +152,18 @@ class CampaignSystemTest {
 
             loseAllState(commands, campaign, steps);
 
-            List<Observed> faults = LONG ? inParts(campaign, steps, scale, seed) : suffer(campaign, seed, 20);
+            List<Observed> faults = LONG ? runInParts(campaign, steps, scale, seed) : injectFaults(campaign, seed, 20);
             System.out.printf(
                     "seed %d: %d faults, %d of them done, %d steps%n",
-                    seed, faults.size(), done(faults).size(), steps.last());
+                    seed, faults.size(), injectedKinds(faults).size(), steps.last());
 
             Recoveries.byKind(faults)
-                    .forEach(one -> System.out.printf(
+                    .forEach(result -> System.out.printf(
                             "  %-14s %3d  median %.2f s, 99 of 100 within %.2f s%n",
-                            one.kind().key(),
-                            one.recoveries().done(),
-                            one.recoveries().median(),
-                            one.recoveries().p99()));
+                            result.kind().key(),
+                            result.recoveries().count(),
+                            result.recoveries().median(),
+                            result.recoveries().p99()));
 
             assertThat(faults).isNotEmpty().doesNotHaveDuplicates();
             commands.stopAndCompare(runs, recipe, dir.resolve("calm"));

@@ -62,7 +62,7 @@ class CertificatesSystemTest {
     private void start(String name, Object... arguments) throws IOException {
         List<Object> all = new ArrayList<>(List.of("node"));
         all.addAll(List.of(arguments));
-        List<String> flags = new ArrayList<>(LabRun.SMALL);
+        List<String> flags = new ArrayList<>(LabRun.SMALL_JVM_FLAGS);
         flags.addAll(List.of("-Dsteel.http.port=" + httpPort, "-Duser.home=" + dir));
         nodes.put(name, SteelProcess.start(dir.resolve(name + ".log"), flags, all));
     }
@@ -88,14 +88,14 @@ class CertificatesSystemTest {
         return Files.readString(dir.resolve(name + ".log"));
     }
 
-    private void until(String what, Callable<Boolean> condition) throws IOException {
+    private void until(String description, Callable<Boolean> condition) throws IOException {
         try {
-            await(what)
+            await(description)
                     .atMost(LabRun.DEADLINE)
                     .pollInterval(Duration.ofMillis(500))
                     .until(condition);
         } catch (ConditionTimeoutException e) {
-            StringBuilder logs = new StringBuilder(what);
+            StringBuilder logs = new StringBuilder(description);
             for (String name : nodes.keySet()) {
                 logs.append("\n=== ").append(name).append('\n').append(log(name));
             }
@@ -123,7 +123,7 @@ class CertificatesSystemTest {
     }
 
     @Test
-    void shouldKeepTheBitsThroughEnrolmentRevocationAndRotation() throws Exception {
+    void shouldStayBitExactThroughEnrolmentRevocationAndRotation() throws Exception {
         httpPort = FreePort.find();
         cert("init", "--host", "127.0.0.1", "--port", FreePort.find(), "--data-port", 0);
         cert("node", "filed", "--host", "127.0.0.2", "--port", 0, "--data-port", 0);
@@ -175,6 +175,6 @@ class CertificatesSystemTest {
         assertThat(log("node-1")).doesNotContain("Using serializer");
         stop();
         int steps = (int) run.steps();
-        run.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
+        run.assertSameAs(TrainedRun.reference(recipe, dir.resolve("calm"), steps), steps);
     }
 }

@@ -32,10 +32,10 @@ abstract class ChangingDataScenario {
 
     /** Compares the run with an uninterrupted run that has the same data schedule from the start. */
     void assertSameAsUndisturbed(Path recipe, Path run) throws IOException {
-        Path calm = Files.createDirectories(dir.resolve("calm"));
-        Files.copy(run.resolve("data.json"), calm.resolve("data.json"));
+        Path referenceDir = Files.createDirectories(dir.resolve("calm"));
+        Files.copy(run.resolve("data.json"), referenceDir.resolve("data.json"));
         int steps = (int) new TrainedRun(run).steps();
-        new TrainedRun(run).assertSameAs(TrainedRun.calm(recipe, calm, steps), steps);
+        new TrainedRun(run).assertSameAs(TrainedRun.reference(recipe, referenceDir, steps), steps);
     }
 
     /** Recomputes every step with the data that the run had at that step. */
@@ -53,7 +53,7 @@ abstract class ChangingDataScenario {
     }
 
     /** Returns the last step before data change number {@code change} applies, or -1 if it is not recorded yet. */
-    static long place(Path run, int change) {
+    static long lastStepBeforeChange(Path run, int change) {
         try {
             return JSON.readTree(run.resolve("data.json").toFile())
                     .path("additions")
@@ -65,7 +65,7 @@ abstract class ChangingDataScenario {
         }
     }
 
-    Process up(int port) throws Exception {
+    Process startCluster(int port) throws Exception {
         Process node = steelProcess("up", "--dir", dir.resolve("cluster"), "--port", port, "--workers", 1, "--no-save");
         try {
             Awaitility.await()
@@ -96,13 +96,13 @@ abstract class ChangingDataScenario {
         return JSON.readTree(job.out());
     }
 
-    void await(String id, Predicate<JsonNode> reached) {
-        Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> job(id), reached);
+    void await(String id, Predicate<JsonNode> condition) {
+        Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> job(id), condition);
     }
 
     /** Stops a job at least 30 steps after the given data change applies. */
     void stopAfter(String id, Path run, int change) {
-        await(id, job -> place(run, change) >= 0 && job.path("step").asLong() >= place(run, change) + 30);
+        await(id, job -> lastStepBeforeChange(run, change) >= 0 && job.path("step").asLong() >= lastStepBeforeChange(run, change) + 30);
         assertThat(steel("stop", id).exitCode()).isZero();
         await(id, job -> job.path("state").asText().equals("stopped"));
     }

@@ -53,12 +53,12 @@ class CheckpointCommandsTest {
     }
 
     @Test
-    void hashIsTheOneOfTheContract() throws IOException {
+    void shouldComputeTheSpecifiedHash() throws IOException {
         assertThat(CliRun.of("checkpoint", "hash", run, "--step", 10).out().strip())
-                .isEqualTo("sha256 " + expected(10, false));
-        assertThat(CliRun.of("checkpoint", "hash", run).out().strip()).isEqualTo("sha256 " + expected(20, false));
+                .isEqualTo("sha256 " + expectedHash(10, false));
+        assertThat(CliRun.of("checkpoint", "hash", run).out().strip()).isEqualTo("sha256 " + expectedHash(20, false));
         assertThat(CliRun.of("checkpoint", "hash", run, "--weights").out().strip())
-                .isEqualTo("sha256 " + expected(20, true));
+                .isEqualTo("sha256 " + expectedHash(20, true));
     }
 
     @Test
@@ -73,7 +73,7 @@ class CheckpointCommandsTest {
         assertThat(verify.exitCode()).isEqualTo(1);
         assertThat(verify.out()).contains("step 10: ok").contains("step 20: damaged: ");
         CliRun hash = CliRun.of("checkpoint", "hash", run);
-        assertThat(hash.out().strip()).isEqualTo("sha256 " + expected(10, false));
+        assertThat(hash.out().strip()).isEqualTo("sha256 " + expectedHash(10, false));
         assertThat(hash.err()).contains("step 20 was skipped");
         assertThat(CliRun.of("checkpoint", "hash", run, "--step", 20).exitCode())
                 .isEqualTo(1);
@@ -88,7 +88,7 @@ class CheckpointCommandsTest {
     }
 
     @Test
-    void whatIsNotThereIsNamed() {
+    void shouldReportMissingCheckpoints() {
         assertThat(CliRun.of("checkpoint", "hash", folder.resolve("none")).exitCode())
                 .isEqualTo(4);
         CliRun step = CliRun.of("checkpoint", "verify", run, "--step", 15);
@@ -109,7 +109,7 @@ class CheckpointCommandsTest {
     }
 
     @Test
-    void exportedWeightsAreTheCheckpoints() throws IOException {
+    void shouldExportTheCheckpointWeights() throws IOException {
         Path out = folder.resolve("exported");
         CliRun export = CliRun.of("export", run, "--out", out, "--tokenizer", run);
 
@@ -145,8 +145,8 @@ class CheckpointCommandsTest {
 
     @Test
     void theCardHasTheEvaluationOfTheseWeights() throws IOException {
-        Path exam = Files.createDirectories(folder.resolve("exam/test"));
-        Files.writeString(exam.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,one,1,2,3,4,B\n1,two,1,2,3,4,A\n");
+        Path benchmark = Files.createDirectories(folder.resolve("exam/test"));
+        Files.writeString(benchmark.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,one,1,2,3,4,B\n1,two,1,2,3,4,A\n");
         CliRun before = CliRun.of("export", run, "--out", folder.resolve("before"));
         assertThat(before.exitCode()).as(before.err()).isZero();
         assertThat(folder.resolve("before/README.md")).content().contains("No evaluation");
@@ -160,7 +160,7 @@ class CheckpointCommandsTest {
                 "--tasks",
                 "cmmlu",
                 "--data",
-                exam.getParent(),
+                benchmark.getParent(),
                 "--out",
                 folder.resolve("scores"),
                 "--partial",
@@ -180,16 +180,16 @@ class CheckpointCommandsTest {
     }
 
     @Test
-    void theTokenizerIsTheOneThatTheRecipeNames() throws IOException {
-        Path words = Files.createDirectories(folder.resolve("words"));
+    void shouldUseTheRecipesTokenizer() throws IOException {
+        Path tokenizer = Files.createDirectories(folder.resolve("words"));
         for (String file : List.of("tokenizer.json", "tokenizer_config.json")) {
             try (InputStream in = QuickstartCorpus.class.getResourceAsStream("/quickstart/tokenizer/" + file)) {
-                Files.copy(in, words.resolve(file));
+                Files.copy(in, tokenizer.resolve(file));
             }
         }
         Files.writeString(
                 run.resolve("recipe.resolved.yaml"),
-                "# recipe digest recipe-a\nkind: pretrain\nmodel: {config: /gone.json, tokenizer: \"" + words
+                "# recipe digest recipe-a\nkind: pretrain\nmodel: {config: /gone.json, tokenizer: \"" + tokenizer
                         + "\"}\ndata: {train: [{path: /gone}]}\ntrain: {steps: 20, global_batch: 8}\n");
 
         for (Path from : List.of(run, run.resolve("checkpoints"), run.resolve("checkpoints/step-00000020"))) {
@@ -197,13 +197,13 @@ class CheckpointCommandsTest {
             assertThat(export.exitCode()).isEqualTo(1);
             assertThat(export.err())
                     .as("found, and refused because the model has fewer ids")
-                    .contains(words.toString())
+                    .contains(tokenizer.toString())
                     .contains("vocab_size 512");
         }
     }
 
     /** Computes the specified checkpoint hash directly from the model file. */
-    private static String expected(long step, boolean weightsAlone) throws IOException {
+    private static String expectedHash(long step, boolean weightsOnly) throws IOException {
         MessageDigest digest = sha256();
         try (ModelImport model = ModelImport.open(TinyModel.golden("raw_raw"))) {
             List<Parameter> byName = new ArrayList<>(model.table().parameters());
@@ -211,13 +211,13 @@ class CheckpointCommandsTest {
             for (Parameter parameter : byName) {
                 digest.update((parameter.name() + "\0").getBytes(StandardCharsets.UTF_8));
                 digest.update(TinyModel.weights(model, parameter));
-                if (!weightsAlone) {
+                if (!weightsOnly) {
                     digest.update(TinyModel.weights(model, parameter));
                     digest.update(TinyModel.doubled(TinyModel.weights(model, parameter)));
                 }
             }
         }
-        if (!weightsAlone) {
+        if (!weightsOnly) {
             ByteBuffer counters = ByteBuffer.allocate(16).order(ByteOrder.LITTLE_ENDIAN);
             digest.update(counters.putLong(step).putLong(step - 1).flip());
             digest.update(("{\"ledger\":{\"segments\":[]},\"next_sample\":" + step * 8 + "}")

@@ -29,7 +29,7 @@ class CheckpointCurveSystemTest {
     private Path folder;
 
     @Test
-    void theScoresOfAllCheckpointsAreACurveOfTheRun() throws Exception {
+    void shouldPlotTheScoresOfAllCheckpoints() throws Exception {
         Path run = folder.resolve("run");
         CliRun train = CliRun.of(
                 "train",
@@ -59,7 +59,7 @@ class CheckpointCurveSystemTest {
                 .as("it learns")
                 .isLessThan(curves.get(0).points().get(0).value());
         assertThat(run.resolve("plots/eval_ppl.svg")).content().contains("ppl over steps", "<title>8: ");
-        assertThat(tensorBoard(run.resolve("tensorboard/eval"))).containsExactlyInAnyOrder(4, 8, 12);
+        assertThat(tensorBoardSteps(run.resolve("tensorboard/eval"))).containsExactlyInAnyOrder(4, 8, 12);
         assertThat(evaluate(run, "all").out()).isEmpty();
     }
 
@@ -79,7 +79,7 @@ class CheckpointCurveSystemTest {
     }
 
     /** Returns the steps that have a score in the event files. */
-    private static List<Integer> tensorBoard(Path events) throws IOException {
+    private static List<Integer> tensorBoardSteps(Path events) throws IOException {
         List<Integer> steps = new ArrayList<>();
         try (Stream<Path> files = Files.list(events)) {
             for (Path file : files.toList()) {

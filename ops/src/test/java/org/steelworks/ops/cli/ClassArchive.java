@@ -21,11 +21,11 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
  */
 public final class ClassArchive implements TestExecutionListener {
     private static final String CLASS_PATH = "java.class.path";
-    private static final String OWN = System.getProperty(CLASS_PATH);
+    private static final String ORIGINAL_CLASS_PATH = System.getProperty(CLASS_PATH);
 
     /** The archive, created once per JVM for the first system test. */
     private static final class Made {
-        private static final Made ONCE = new Made();
+        private static final Made INSTANCE = new Made();
 
         private final String classPath;
         private final Path archive;
@@ -34,18 +34,18 @@ public final class ClassArchive implements TestExecutionListener {
             try {
                 Path folder = Files.createTempDirectory("steel-classes");
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(folder)));
-                classPath = packed(folder);
+                classPath = packClassPath(folder);
                 archive = folder.resolve("node.jsa");
                 List<String> flags = List.of("-XX:ArchiveClassesAtExit=" + archive, "-Xlog:disable");
                 List<String> command = WorkerJvm.command(512, 1024, flags, ClassArchiveWarmup.class.getName());
                 command.set(command.indexOf("-cp") + 1, classPath);
                 command.add(folder.resolve("node").toString());
                 Path log = folder.resolve("log");
-                Process rehearsal = new ProcessBuilder(command)
+                Process warmup = new ProcessBuilder(command)
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
-                if (rehearsal.waitFor() != 0) {
+                if (warmup.waitFor() != 0) {
                     throw new IOException(Files.readString(log));
                 }
             } catch (IOException | InterruptedException e) {
@@ -57,15 +57,15 @@ public final class ClassArchive implements TestExecutionListener {
     @Override
     public void executionStarted(TestIdentifier test) {
         if (startsProcesses(test)) {
-            System.setProperty(CLASS_PATH, Made.ONCE.classPath);
-            System.setProperty(WorkerJvm.CLASSES, Made.ONCE.archive.toString());
+            System.setProperty(CLASS_PATH, Made.INSTANCE.classPath);
+            System.setProperty(WorkerJvm.CLASSES, Made.INSTANCE.archive.toString());
         }
     }
 
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
         if (startsProcesses(test)) {
-            System.setProperty(CLASS_PATH, OWN);
+            System.setProperty(CLASS_PATH, ORIGINAL_CLASS_PATH);
             System.clearProperty(WorkerJvm.CLASSES);
         }
     }
@@ -75,9 +75,9 @@ public final class ClassArchive implements TestExecutionListener {
                 && source.getClassName().endsWith("SystemTest");
     }
 
-    private static String packed(Path folder) throws IOException {
+    private static String packClassPath(Path folder) throws IOException {
         List<String> entries = new ArrayList<>();
-        for (String entry : OWN.split(File.pathSeparator)) {
+        for (String entry : ORIGINAL_CLASS_PATH.split(File.pathSeparator)) {
             if (!Files.isDirectory(Path.of(entry))) {
                 entries.add(entry);
                 continue;

@@ -79,7 +79,7 @@ class ClusterCommandsSystemTest {
             assertEquals(id, submit(recipe), "the same key gives the same job");
             following = CompletableFuture.supplyAsync(() -> steel("logs", id, "-f"));
             awaitJob(id, job -> job.path("step").asLong() >= 20);
-            assertContract(id);
+            assertStatusSchema(id);
             assertMeters();
         }
         assertEquals(CommandFailure.UNREACHABLE, steel("jobs").exitCode());
@@ -107,8 +107,8 @@ class ClusterCommandsSystemTest {
         }
     }
 
-    private void assertFolderOfAnotherRecipeIsLeftAlone(String done, Path recipe) throws Exception {
-        Path folder = Path.of(job(done).path("dir").asText());
+    private void assertFolderOfAnotherRecipeIsLeftAlone(String finishedJobId, Path recipe) throws Exception {
+        Path folder = Path.of(job(finishedJobId).path("dir").asText());
         String resolved = Files.readString(folder.resolve("recipe.resolved.yaml"));
         Ended submitted = steel("submit", recipe.toString(), "--dir", folder.toString(), "--set", "train.seed=4711");
         assertEquals(0, submitted.exitCode(), submitted.err());
@@ -130,7 +130,7 @@ class ClusterCommandsSystemTest {
         return submitted.out().strip();
     }
 
-    private void assertContract(String id) throws Exception {
+    private void assertStatusSchema(String id) throws Exception {
         JsonNode status = JSON.readTree(steel("status", "--json").out());
         assertEquals(List.of("members", "workers", "jobs"), names(status).subList(0, 3));
         assertEquals(
@@ -180,9 +180,9 @@ class ClusterCommandsSystemTest {
 
     /** Checks that {@code logs -f} printed exactly the log file. */
     private void assertFollowed(CompletableFuture<Ended> following, String id) throws Exception {
-        Ended ended = following.get(DEADLINE_S, TimeUnit.SECONDS);
-        assertEquals(0, ended.exitCode(), ended.err());
-        assertEquals(log(id), ended.out());
+        Ended result = following.get(DEADLINE_S, TimeUnit.SECONDS);
+        assertEquals(0, result.exitCode(), result.err());
+        assertEquals(log(id), result.out());
     }
 
     private void assertRefusals(String id) throws Exception {
@@ -193,8 +193,8 @@ class ClusterCommandsSystemTest {
         Ended reused = steel("submit", dir.resolve("work/tiny.yaml").toString(), "--key", "one", "--priority", "3");
         assertEquals(CommandFailure.USAGE, reused.exitCode(), "a key is of one request");
         assertTrue(reused.err().contains("the key 'one' was used for another request"), reused.err());
-        Path foreign = Files.writeString(dir.resolve("foreign"), "steel_0123\n");
-        Ended refused = execute("jobs", "--cluster", url, "--token-file", foreign.toString());
+        Path unknownToken = Files.writeString(dir.resolve("foreign"), "steel_0123\n");
+        Ended refused = execute("jobs", "--cluster", url, "--token-file", unknownToken.toString());
         assertEquals(CommandFailure.UNAUTHORISED, refused.exitCode());
         Path wrong = Files.writeString(dir.resolve("wrong.yaml"), "kind: pretrain\nmodle: {}\n");
         Ended recipe = steel("submit", wrong.toString());
@@ -207,15 +207,15 @@ class ClusterCommandsSystemTest {
     }
 
     private JsonNode job(String id) throws Exception {
-        Ended ended = steel("job", id, "--json");
-        assertEquals(0, ended.exitCode(), ended.err());
-        return JSON.readTree(ended.out());
+        Ended result = steel("job", id, "--json");
+        assertEquals(0, result.exitCode(), result.err());
+        return JSON.readTree(result.out());
     }
 
-    private void awaitJob(String id, Predicate<JsonNode> reached) throws Exception {
+    private void awaitJob(String id, Predicate<JsonNode> condition) throws Exception {
         long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_S);
         JsonNode job = job(id);
-        while (!reached.test(job)) {
+        while (!condition.test(job)) {
             assertTrue(System.nanoTime() < endNs, "not reached within " + DEADLINE_S + " s: " + job);
             job = job(id);
         }

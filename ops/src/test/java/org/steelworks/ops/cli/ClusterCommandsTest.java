@@ -75,17 +75,17 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldAskTheNextControlNodeWhereOneDoesNotListen() throws Exception {
-        String gone = "http://127.0.0.1:" + FreePort.find();
+    void shouldFailOverIfAControlNodeRefusesConnections() throws Exception {
+        String deadUrl = "http://127.0.0.1:" + FreePort.find();
         CliRun status =
-                CliRun.of("jobs", "--cluster", gone + "," + server.url(), "--token-file", server.tokens.tokenFile());
+                CliRun.of("jobs", "--cluster", deadUrl + "," + server.url(), "--token-file", server.tokens.tokenFile());
         assertThat(status.exitCode()).as(status.err()).isZero();
 
-        CliRun none = CliRun.of("jobs", "--cluster", gone + "," + gone, "--token-file", server.tokens.tokenFile());
-        assertThat(none.err()).contains("no cluster answers at " + gone + " (nothing listens there)");
+        CliRun none = CliRun.of("jobs", "--cluster", deadUrl + "," + deadUrl, "--token-file", server.tokens.tokenFile());
+        assertThat(none.err()).contains("no cluster answers at " + deadUrl + " (nothing listens there)");
     }
 
-    private CliRun steelBehind(ServerSocket first, Object... arguments) {
+    private CliRun steelWithFirstNode(ServerSocket first, Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--cluster", "http://127.0.0.1:" + first.getLocalPort() + "," + server.url()));
         all.addAll(List.of("--token-file", server.tokens.tokenFile()));
@@ -93,14 +93,14 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldAskTheNextControlNodeWhereOneHangsOrItsMachineIsSilent() throws Exception {
-        try (ServerSocket hangs = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            CliRun read = steelBehind(hangs, "jobs");
+    void shouldFailOverIfAControlNodeHangsOrIsUnreachable() throws Exception {
+        try (ServerSocket hangingServer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CliRun read = steelWithFirstNode(hangingServer, "jobs");
             assertThat(read.exitCode()).as(read.err()).isZero();
 
             // with two connections in the backlog, the kernel ignores new ones, like a powered-off machine
-            try (Socket second = new Socket(hangs.getInetAddress(), hangs.getLocalPort())) {
-                CliRun changed = steelBehind(hangs, "token", "create", "--role", "viewer", "--name", "ada");
+            try (Socket second = new Socket(hangingServer.getInetAddress(), hangingServer.getLocalPort())) {
+                CliRun changed = steelWithFirstNode(hangingServer, "token", "create", "--role", "viewer", "--name", "ada");
                 assertThat(changed.exitCode()).as(changed.err()).isZero();
             }
         }
@@ -108,11 +108,11 @@ class ClusterCommandsTest {
 
     @Test
     void shouldNotRepeatAChangeThatMayHaveBeenMade() throws Exception {
-        try (ServerSocket dies = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (ServerSocket failingServer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<CliRun> change = CompletableFuture.supplyAsync(
-                    () -> steelBehind(dies, "token", "create", "--role", "viewer", "--name", "twice"));
-            try (Socket asked = dies.accept()) {
-                assertThat(asked.getInputStream().read()).isEqualTo('P');
+                    () -> steelWithFirstNode(failingServer, "token", "create", "--role", "viewer", "--name", "twice"));
+            try (Socket connection = failingServer.accept()) {
+                assertThat(connection.getInputStream().read()).isEqualTo('P');
             }
             assertThat(change.get().exitCode()).isEqualTo(CommandFailure.UNREACHABLE);
             assertThat(steel("token", "ls").out()).doesNotContain("twice");
@@ -132,10 +132,10 @@ class ClusterCommandsTest {
 
     @Test
     void shouldMakeListAndRevokeTokens() throws Exception {
-        CliRun made = steel("token", "create", "--role", "viewer", "--name", "王芳", "--expires", "2d");
-        assertThat(made.exitCode()).as(made.err()).isZero();
-        Path token = Files.writeString(folder.resolve("viewer"), made.out());
-        String id = made.err().split(" ")[1];
+        CliRun created = steel("token", "create", "--role", "viewer", "--name", "王芳", "--expires", "2d");
+        assertThat(created.exitCode()).as(created.err()).isZero();
+        Path token = Files.writeString(folder.resolve("viewer"), created.out());
+        String id = created.err().split(" ")[1];
 
         CliRun listed = CliRun.of("token", "ls", "--cluster", server.url(), "--token-file", token);
         assertThat(listed.exitCode()).as("a viewer sees no tokens").isEqualTo(5);
@@ -157,9 +157,9 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldHoldATokenToItsJobsAndSayWhoseAJobIs() throws Exception {
-        CliRun made = steel("token", "create", "--role", "submitter", "--name", "ada", "--jobs", 1, "--workers", 4);
-        Path token = Files.writeString(folder.resolve("ada"), made.out());
+    void shouldEnforceATokensJobQuotaAndShowTheOwner() throws Exception {
+        CliRun created = steel("token", "create", "--role", "submitter", "--name", "ada", "--jobs", 1, "--workers", 4);
+        Path token = Files.writeString(folder.resolve("ada"), created.out());
         assertThat(steel("token", "create", "--role", "viewer", "--name", "b", "--jobs", 0)
                         .err())
                 .contains("--jobs is 0: give 1 or more");
@@ -194,11 +194,11 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldDrainANodeAndHaveItServeAgain() throws Exception {
-        BlockingQueue<Boolean> asked = new LinkedBlockingQueue<>();
-        Behavior<WorkerControl.Wish> supervisor = Behaviors.receiveMessage(wish -> {
-            WorkerControl.Drain drain = (WorkerControl.Drain) wish;
-            asked.add(drain.drained());
+    void shouldDrainAndUndrainANode() throws Exception {
+        BlockingQueue<Boolean> drainRequests = new LinkedBlockingQueue<>();
+        Behavior<WorkerControl.Wish> supervisor = Behaviors.receiveMessage(command -> {
+            WorkerControl.Drain drain = (WorkerControl.Drain) command;
+            drainRequests.add(drain.drained());
             drain.replyTo().tell(new WorkerControl.Answer(true, "the workers of node gpu-2 are told"));
             return Behaviors.same();
         });
@@ -218,7 +218,7 @@ class ClusterCommandsTest {
         assertThat(drained.exitCode()).as(drained.err()).isZero();
         assertThat(drained.err()).isEqualTo("The workers of node gpu-2 are told\n");
         assertThat(steel("drain", "gpu-2", "--undo").exitCode()).isZero();
-        assertThat(asked).containsExactly(true, false);
+        assertThat(drainRequests).containsExactly(true, false);
 
         CliRun unknown = steel("drain", "gpu-3");
         assertThat(unknown.exitCode()).isEqualTo(4);
@@ -244,17 +244,17 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldFollowAChangeThatTakesLong() throws Exception {
+    void shouldWaitForASlowChange() throws Exception {
         String id = steel("submit", recipe).out().strip();
         server.scheduler.tell(new JobScheduler.WorkersCounted(1));
         server.nextRun();
         CompletableFuture<CliRun> adding =
                 CompletableFuture.supplyAsync(() -> steel("data", "add", id, folder.resolve("更多")));
-        RunCommand.AddData asked = (RunCommand.AddData) server.commands.poll(20, TimeUnit.SECONDS);
-        assertThat(asked.paths()).containsExactly(folder.resolve("更多").toString());
+        RunCommand.AddData request = (RunCommand.AddData) server.commands.poll(20, TimeUnit.SECONDS);
+        assertThat(request.paths()).containsExactly(folder.resolve("更多").toString());
         // longer than the client waits for the first answer
         CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS)
-                .execute(() -> asked.replyTo().tell(new JobAnswer.DataAdded(new JobId(id), 0, 1, 40)));
+                .execute(() -> request.replyTo().tell(new JobAnswer.DataAdded(new JobId(id), 0, 1, 40)));
 
         CliRun added = adding.get(60, TimeUnit.SECONDS);
 
@@ -263,7 +263,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldTakeKeysInEveryLanguage() {
+    void shouldAcceptUnicodeIdempotencyKeys() {
         String id = steel("submit", recipe, "--key", "每晚 1").out();
 
         assertThat(id).startsWith("pretrain-");
@@ -273,7 +273,7 @@ class ClusterCommandsTest {
 
     @Test
     void shouldNameTheLineOfTheUsersFile() {
-        server.miss(List.of("recipe:7: data.train[0].path: there is no /数据"));
+        server.stubMissingFiles(List.of("recipe:7: data.train[0].path: there is no /数据"));
 
         CliRun refused = steel("submit", recipe);
 

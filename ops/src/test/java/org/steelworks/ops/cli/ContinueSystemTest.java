@@ -25,17 +25,17 @@ class ContinueSystemTest {
     }
 
     @Test
-    void sixStepsAndFourAreTenWhereTheDecayEndsAtTen() throws IOException {
+    void shouldMatchATenStepRunAfterSixPlusFourSteps() throws IOException {
         train(recipe(6, "decay_steps: 10"), run, 1);
-        CliRun four = CliRun.of("continue", run, "--steps", "+4", "--workers", 2);
-        assertThat(four.exitCode()).as(four.err()).isZero();
-        assertThat(four.err()).contains("Done: step 10").doesNotContain("learning rate");
+        CliRun continued = CliRun.of("continue", run, "--steps", "+4", "--workers", 2);
+        assertThat(continued.exitCode()).as(continued.err()).isZero();
+        assertThat(continued.err()).contains("Done: step 10").doesNotContain("learning rate");
 
-        Path whole = folder.resolve("whole");
-        train(recipe(10, "min_lr: 0.0"), whole, 2);
+        Path reference = folder.resolve("whole");
+        train(recipe(10, "min_lr: 0.0"), reference, 2);
 
-        assertThat(run.resolve("ledger.jsonl")).hasSameTextualContentAs(whole.resolve("ledger.jsonl"));
-        assertThat(weights(run)).isEqualTo(weights(whole));
+        assertThat(run.resolve("ledger.jsonl")).hasSameTextualContentAs(reference.resolve("ledger.jsonl"));
+        assertThat(checkpointHash(run)).isEqualTo(checkpointHash(reference));
         assertThat(Files.readAllLines(run.resolve("metrics.jsonl"))).hasSize(10);
         assertThat(run.resolve("recipe.resolved.yaml"))
                 .content()
@@ -47,7 +47,7 @@ class ContinueSystemTest {
     }
 
     @Test
-    void theDecayDoesNotMoveAndStepsBehindItAreComputedWhenAskedForAlone() throws IOException {
+    void shouldKeepTheScheduleAndTrainPastItsEndOnlyOnRequest() throws IOException {
         train(recipe(3, "min_lr: 0.0"), run, 1);
         CliRun refused = CliRun.of("continue", run, "--steps", "+2");
         assertThat(refused.exitCode()).isEqualTo(CommandFailure.USAGE);
@@ -57,8 +57,8 @@ class ContinueSystemTest {
                 .contains("model.init")
                 .contains("--rate-zero");
         assertThat(run.resolve("recipe.resolved.yaml")).content().contains("steps: 3");
-        CliRun more = CliRun.of("continue", run, "--steps", "+2", "--rate-zero");
-        assertThat(more.exitCode()).as(more.err()).isZero();
+        CliRun continued = CliRun.of("continue", run, "--steps", "+2", "--rate-zero");
+        assertThat(continued.exitCode()).as(continued.err()).isZero();
         assertThat(Files.readAllLines(run.resolve("metrics.jsonl")).get(3)).contains("\"lr\":0.0,");
         assertThat(run.resolve("recipe.resolved.yaml"))
                 .content()
@@ -67,14 +67,14 @@ class ContinueSystemTest {
     }
 
     @Test
-    void whatCannotBeContinuedIsRefused() throws IOException {
-        CliRun nowhere = CliRun.of("continue", run, "--steps", "+4");
-        assertThat(nowhere.exitCode()).isEqualTo(CommandFailure.NOT_FOUND);
-        assertThat(nowhere.err()).contains("holds no run").contains("recipe.resolved.yaml");
+    void shouldRejectRunsThatCannotBeContinued() throws IOException {
+        CliRun missing = CliRun.of("continue", run, "--steps", "+4");
+        assertThat(missing.exitCode()).isEqualTo(CommandFailure.NOT_FOUND);
+        assertThat(missing.err()).contains("holds no run").contains("recipe.resolved.yaml");
         for (String wrong : new String[] {"4", "+0", "-4", "+x"}) {
-            CliRun form = CliRun.of("continue", run, "--steps=" + wrong);
-            assertThat(form.exitCode()).isEqualTo(CommandFailure.USAGE);
-            assertThat(form.err()).contains("--steps is '" + wrong + "'").contains("+N");
+            CliRun malformed = CliRun.of("continue", run, "--steps=" + wrong);
+            assertThat(malformed.exitCode()).isEqualTo(CommandFailure.USAGE);
+            assertThat(malformed.err()).contains("--steps is '" + wrong + "'").contains("+N");
         }
 
         train(recipe(4, "min_lr: 0.0"), run, 1);
@@ -101,7 +101,7 @@ class ContinueSystemTest {
     }
 
     /** Returns the state hash of the newest checkpoint. */
-    private static String weights(Path run) {
+    private static String checkpointHash(Path run) {
         CliRun hash = CliRun.of("checkpoint", "hash", run);
         assertThat(hash.exitCode()).as(hash.err()).isZero();
         return hash.out();

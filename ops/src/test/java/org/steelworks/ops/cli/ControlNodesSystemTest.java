@@ -36,15 +36,15 @@ class ControlNodesSystemTest {
     private final Map<String, Integer> ports = new LinkedHashMap<>();
     private PostgresServer database;
     /** Whether each node has a private folder mounted at the jobs path, to simulate separate machines. */
-    private boolean ownDisks;
+    private boolean separateDisks;
 
     @BeforeEach
-    void serve() throws Exception {
+    void startDatabase() throws Exception {
         database = PostgresServer.start();
     }
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         for (Process node : nodes.values()) {
             node.destroyForcibly().waitFor();
         }
@@ -71,8 +71,8 @@ class ControlNodesSystemTest {
         Path bundle = dir.resolve("certificates").resolve(name + ".join");
         ProcessBuilder node = SteelProcess.builder(
                 flags, List.of("node", "--join", bundle, "--dir", dir.resolve(name), "--workers", workers));
-        if (ownDisks) {
-            onItsOwnDisk(node, Files.createDirectories(disk(name)));
+        if (separateDisks) {
+            mountPrivateDisk(node, Files.createDirectories(disk(name)));
         }
         // the node saves its token in the user's configuration, so redirect that folder
         node.environment().put("XDG_CONFIG_HOME", dir.resolve("config").toString());
@@ -88,7 +88,7 @@ class ControlNodesSystemTest {
         return dir.resolve("disk-" + name);
     }
 
-    private void onItsOwnDisk(ProcessBuilder node, Path disk) throws IOException {
+    private void mountPrivateDisk(ProcessBuilder node, Path disk) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 "unshare", "--mount", "sh", "-c", "mount --bind \"$1\" \"$2\" && shift 2 && exec \"$@\"", "sh"));
         command.add(disk.toString());
@@ -98,7 +98,7 @@ class ControlNodesSystemTest {
     }
 
     /** Runs a command against the given control node. */
-    private CliRun ask(String node, Object... arguments) {
+    private CliRun runAt(String node, Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--cluster", "http://127.0.0.1:" + ports.get(node)));
         all.addAll(List.of("--token-file", dir.resolve(node).resolve("state/token")));
@@ -109,19 +109,19 @@ class ControlNodesSystemTest {
      * Returns the coordinating node, which keeps the run's lock file open. Other nodes open it only briefly, to copy
      * new data.
      */
-    private String coordinating() {
-        Map<String, Integer> seen = new HashMap<>();
+    private String findCoordinator() {
+        Map<String, Integer> consecutiveHits = new HashMap<>();
         await("somebody coordinates the run")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
                     for (Map.Entry<String, Process> node : nodes.entrySet()) {
-                        int times = hasRun(node.getValue()) ? seen.getOrDefault(node.getKey(), 0) + 1 : 0;
-                        seen.put(node.getKey(), times);
+                        int times = hasRun(node.getValue()) ? consecutiveHits.getOrDefault(node.getKey(), 0) + 1 : 0;
+                        consecutiveHits.put(node.getKey(), times);
                     }
-                    return seen.values().stream().anyMatch(times -> times > 30);
+                    return consecutiveHits.values().stream().anyMatch(times -> times > 30);
                 });
-        return seen.entrySet().stream()
+        return consecutiveHits.entrySet().stream()
                 .max(Map.Entry.comparingByValue())
                 .orElseThrow()
                 .getKey();
@@ -144,7 +144,7 @@ class ControlNodesSystemTest {
     private String submitted(Path recipe) {
         CliRun[] answer = new CliRun[1];
         await("the cluster takes a job").atMost(DEADLINE).until(() -> {
-            answer[0] = ask("node-1", "submit", recipe, "--key", "once");
+            answer[0] = runAt("node-1", "submit", recipe, "--key", "once");
             return answer[0].exitCode() == 0;
         });
         return answer[0].out().strip();
@@ -156,7 +156,7 @@ class ControlNodesSystemTest {
      */
     private String uploadedAndSubmitted(Path recipe) throws IOException {
         await("all control nodes are up").atMost(DEADLINE).until(() -> {
-            CliRun status = ask("node-3", "status", "--json");
+            CliRun status = runAt("node-3", "status", "--json");
             return status.exitCode() == 0
                     && new ObjectMapper()
                                     .readTree(status.out()).path("members").findValuesAsText("status").stream()
@@ -164,8 +164,8 @@ class ControlNodesSystemTest {
                                             .count()
                             == nodes.size();
         });
-        CliRun made = ask("node-3", "token", "create", "--role", "submitter", "--name", "ada");
-        Path token = Files.writeString(dir.resolve("ada"), made.out());
+        CliRun created = runAt("node-3", "token", "create", "--role", "submitter", "--name", "ada");
+        Path token = Files.writeString(dir.resolve("ada"), created.out());
         CliRun[] answer = new CliRun[1];
         await().atMost(DEADLINE).untilAsserted(() -> {
             String url = "http://127.0.0.1:" + ports.get("node-3");
@@ -184,7 +184,7 @@ class ControlNodesSystemTest {
     }
 
     /** Starts three control nodes (one with a worker) and a node with a second worker. Returns the recipe. */
-    private Path start(Path jobs, String... more) throws IOException {
+    private Path start(Path jobs, String... extraArguments) throws IOException {
         List<Object> init = new ArrayList<>(List.of(
                 "cert",
                 "init",
@@ -200,7 +200,7 @@ class ControlNodesSystemTest {
                 jobs,
                 "--dir",
                 dir.resolve("certificates")));
-        init.addAll(List.of(more));
+        init.addAll(List.of(extraArguments));
         steel(init.toArray());
         steel(
                 "cert",
@@ -226,17 +226,17 @@ class ControlNodesSystemTest {
     /** All nodes share one jobs folder. The default suite covers the harder case of separate disks. */
     @Test
     @Tag("long")
-    void shouldGoOnWithARunWhoseControlNodeIsKilled() throws Exception {
+    void shouldContinueARunWhoseControlNodeIsKilled() throws Exception {
         Path recipe = start(dir.resolve("shared/jobs"));
         TrainedRun run = new TrainedRun(dir.resolve("shared/jobs").resolve(submitted(recipe)));
         awaitWorkers(run, 2);
 
-        String leader = coordinating();
+        String leader = findCoordinator();
         nodes.remove(leader).destroyForcibly().waitFor();
         long before = run.steps();
         await("another control node goes on with it").atMost(DEADLINE).until(() -> run.steps() > before + 100);
 
-        String successor = coordinating();
+        String successor = findCoordinator();
         assertThat(successor).isNotEqualTo(leader).isNotEqualTo(WORKER);
         assertThat(Files.readString(run.dir().resolve("events.jsonl")))
                 .as("no state was lost")
@@ -245,21 +245,21 @@ class ControlNodesSystemTest {
                 .filter(name -> !name.equals(successor) && !name.equals(WORKER))
                 .findFirst()
                 .orElseThrow();
-        CliRun stopped = ask(other, "stop", run.dir().getFileName());
+        CliRun stopped = runAt(other, "stop", run.dir().getFileName());
         assertThat(stopped.exitCode()).as(stopped.err()).isZero();
         await("the run ends with a checkpoint")
                 .atMost(DEADLINE)
                 .until(() -> Files.readString(run.dir().resolve("events.jsonl")).contains("\"type\":\"ended\""));
         int steps = (int) run.steps();
 
-        Path calm = dir.resolve("calm");
-        steel("train", recipe, "--dir", calm, "--workers", 1, "--set", "train.steps=" + steps);
-        run.assertSameAs(new TrainedRun(calm), steps);
+        Path referenceDir = dir.resolve("calm");
+        steel("train", recipe, "--dir", referenceDir, "--workers", 1, "--set", "train.steps=" + steps);
+        run.assertSameAs(new TrainedRun(referenceDir), steps);
     }
 
     @Test
-    void shouldGoOnWithARunWhoseControlNodeIsLostWithItsDisk() throws Exception {
-        ownDisks = true;
+    void shouldContinueARunWhoseControlNodeIsLostWithItsDisk() throws Exception {
+        separateDisks = true;
         Path recipe = start(dir.resolve("jobs"), "--jobs-copies");
         String job = uploadedAndSubmitted(recipe);
         Map<String, TrainedRun> runs = new LinkedHashMap<>();
@@ -269,19 +269,19 @@ class ControlNodesSystemTest {
             awaitWorkers(run, 2);
         }
 
-        String leader = coordinating();
+        String leader = findCoordinator();
         nodes.remove(leader).destroyForcibly().waitFor();
         new DirectoryStore(dir).delete(disk(leader).getFileName().toString());
         runs.remove(leader);
-        TrainedRun any = runs.values().iterator().next();
-        long before = any.steps();
-        await("another control node goes on with it").atMost(DEADLINE).until(() -> any.steps() > before + 100);
+        TrainedRun survivingCopy = runs.values().iterator().next();
+        long before = survivingCopy.steps();
+        await("another control node goes on with it").atMost(DEADLINE).until(() -> survivingCopy.steps() > before + 100);
 
         for (String node : runs.keySet()) {
-            CliRun jobs = ask(node, "jobs");
+            CliRun jobs = runAt(node, "jobs");
             assertThat(jobs.out()).as(jobs.err()).contains(job);
         }
-        CliRun stopped = ask(runs.keySet().iterator().next(), "stop", job);
+        CliRun stopped = runAt(runs.keySet().iterator().next(), "stop", job);
         assertThat(stopped.exitCode()).as(stopped.err()).isZero();
         for (TrainedRun run : runs.values()) {
             await("the run ends with a checkpoint, and is copied")
@@ -293,18 +293,18 @@ class ControlNodesSystemTest {
                     .doesNotContain("has no holder at step")
                     .doesNotContain("files that are gone");
         }
-        int steps = (int) any.steps();
-        Path calm = dir.resolve("calm");
-        steel("train", recipe, "--dir", calm, "--workers", 1, "--set", "train.steps=" + steps);
+        int steps = (int) survivingCopy.steps();
+        Path referenceDir = dir.resolve("calm");
+        steel("train", recipe, "--dir", referenceDir, "--workers", 1, "--set", "train.steps=" + steps);
         for (TrainedRun run : runs.values()) {
-            run.assertSameAs(new TrainedRun(calm), steps);
+            run.assertSameAs(new TrainedRun(referenceDir), steps);
         }
 
         Path exported = dir.resolve("exported");
-        steel("export", calm, "--out", exported);
+        steel("export", referenceDir, "--out", exported);
         for (String node : runs.keySet()) {
             Path out = dir.resolve("from-" + node);
-            CliRun download = ask(node, "download", job, "--out", out);
+            CliRun download = runAt(node, "download", job, "--out", out);
             assertThat(download.exitCode()).as(download.err()).isZero();
             assertThat(out.resolve("model.safetensors")).hasSameBinaryContentAs(exported.resolve("model.safetensors"));
         }

@@ -24,7 +24,7 @@ class ControlProcessSystemTest {
     private int port;
 
     @Test
-    void shouldLoadNoLibtorchAndComputeTheBitsOfALocalRun() throws Exception {
+    void shouldNotLoadLibtorchAndMatchALocalRun() throws Exception {
         port = FreePort.find();
         Path recipe = recipe();
         Process node = SteelProcess.builder(

@@ -80,14 +80,14 @@ class CudaBudgetSystemTest {
                 CUDA,
                 BF16);
 
-        assertThat(ends(0)).containsPattern("anatomy.*\\b200\\b");
+        assertThat(awaitExit(0)).containsPattern("anatomy.*\\b200\\b");
     }
 
     @Test
     void serveAnswers8ClientsWithLittleHostMemory() throws Exception {
         start("serve", model, "--port=0", "--slots=8", CUDA, BF16);
-        await().atMost(DEADLINE).until(() -> !process.isAlive() || said().contains("/v1\n"));
-        URI url = URI.create(find("API +(\\S+)", said()) + "/completions");
+        await().atMost(DEADLINE).until(() -> !process.isAlive() || output().contains("/v1\n"));
+        URI url = URI.create(find("API +(\\S+)", output()) + "/completions");
 
         String status = Files.readString(Path.of("/proc/" + process.pid() + "/status"));
         assertThat(Long.parseLong(find("VmHWM:\\s+(\\d+) kB", status)))
@@ -96,10 +96,10 @@ class CudaBudgetSystemTest {
 
         // Each request reserves 1.1 GiB of cache, so they do not all fit at once.
         // Logits of zero give the byte 0, which stops it.
-        for (String answer : ask8(url, "\"max_tokens\": 8000, \"stop\": \"\\u0000\", \"temperature\": 0")) {
+        for (String answer : sendEightRequests(url, "\"max_tokens\": 8000, \"stop\": \"\\u0000\", \"temperature\": 0")) {
             assertThat(answer).contains("\"finish_reason\":\"stop\"");
         }
-        for (String answer : ask8(url, "\"max_tokens\": 4, \"temperature\": 0")) {
+        for (String answer : sendEightRequests(url, "\"max_tokens\": 4, \"temperature\": 0")) {
             assertThat(answer).contains("\"completion_tokens\":4");
         }
     }
@@ -108,7 +108,7 @@ class CudaBudgetSystemTest {
     void serveNamesThePrecisionThatFits() throws Exception {
         start("serve", model, "--port=0", CUDA);
 
-        assertThat(ends(2))
+        assertThat(awaitExit(2))
                 .containsPattern(
                         "needs 30\\.\\d+ GiB of GPU memory, the GPU has 24.00 GiB: use --precision bf16-mixed");
     }
@@ -118,7 +118,7 @@ class CudaBudgetSystemTest {
         environment.put("STAND_IN_CARD", "t4");
         start("serve", model, "--port=0", CUDA, BF16);
 
-        assertThat(ends(2)).contains("needs compute capability 8.0 or newer, and this GPU has 7.5");
+        assertThat(awaitExit(2)).contains("needs compute capability 8.0 or newer, and this GPU has 7.5");
     }
 
     @Test
@@ -126,7 +126,7 @@ class CudaBudgetSystemTest {
         environment.put("STAND_IN_USED_MIB", "12288");
         String refusal = "of GPU memory, the GPU has 12.00 GiB free of 24.00 GiB: stop the other programs";
         start("generate", "--model", model, "--prompt=hello", CUDA, BF16);
-        assertThat(ends(1)).contains("needs 16.", refusal);
+        assertThat(awaitExit(1)).contains("needs 16.", refusal);
 
         Files.writeString(folder.resolve("rows.jsonl"), "{\"instruction\": \"1+1\", \"output\": \"2\"}\n".repeat(20));
         Path recipe = Files.writeString(
@@ -139,11 +139,11 @@ class CudaBudgetSystemTest {
                 train: {global_batch: 2, micro_batch: 1, device: cuda, precision: bf16-mixed}
                 """);
         start("train", recipe, "--dir", folder.resolve("run"), "--workers=1");
-        assertThat(ends(1)).contains("a worker needs", refusal);
+        assertThat(awaitExit(1)).contains("a worker needs", refusal);
         assertThat(folder.resolve("run/node")).doesNotExist();
     }
 
-    private static List<String> ask8(URI url, String settings) {
+    private static List<String> sendEightRequests(URI url, String settings) {
         HttpClient client = HttpClient.newHttpClient();
         List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
@@ -172,15 +172,15 @@ class CudaBudgetSystemTest {
         process = builder.start();
     }
 
-    private String said() throws IOException {
+    private String output() throws IOException {
         return Files.readString(folder.resolve("said"));
     }
 
-    private String ends(int exitCode) throws Exception {
+    private String awaitExit(int exitCode) throws Exception {
         assertThat(process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
-                .as(said())
+                .as(output())
                 .isTrue();
-        assertThat(process.exitValue()).as(said()).isEqualTo(exitCode);
-        return said();
+        assertThat(process.exitValue()).as(output()).isEqualTo(exitCode);
+        return output();
     }
 }

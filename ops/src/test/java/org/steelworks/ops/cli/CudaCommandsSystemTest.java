@@ -43,7 +43,7 @@ class CudaCommandsSystemTest {
     private static final int NO_DEVICE = 100;
     private static final int ECC = 214;
     /** More launches than the self-test makes, so the GPU fails during the run's steps. */
-    private static final int LATER = 5_000;
+    private static final int LAUNCHES_BEFORE_FAULT = 5_000;
 
     @TempDir
     private Path folder;
@@ -137,10 +137,10 @@ class CudaCommandsSystemTest {
                 cluster: {workers: {min: 1, max: 1}}
                 """);
         Process node = start("up", "--dir", folder.resolve("cluster"), "--workers", 1, "--port", 0, "--no-save");
-        String url = printed(node, "Cluster +(http\\S+)");
+        String url = awaitOutput(node, "Cluster +(http\\S+)");
         CliRun job = CliRun.of(
-                "submit", recipe, "--cluster", url, "--token-file", printed(node, "Token +(\\S+)"), "--follow");
-        assertThat(job.exitCode()).as(job.err() + said()).isZero();
+                "submit", recipe, "--cluster", url, "--token-file", awaitOutput(node, "Token +(\\S+)"), "--follow");
+        assertThat(job.exitCode()).as(job.err() + output()).isZero();
         assertThat(processesThatLaunched("fmha_cutlassF"))
                 .as("the job's process, and not the one that writes the results")
                 .isEqualTo(1);
@@ -150,7 +150,7 @@ class CudaCommandsSystemTest {
     void theServerSurvivesAFullGpuAndStopsAfterAnyOtherError() throws Exception {
         Path model = TinyModel.write(folder.resolve("model"));
         Process server = start("serve", model, "--port", 0, "--device", "cuda", "--precision", "bf16-mixed");
-        String url = printed(server, "API +(http\\S+)");
+        String url = awaitOutput(server, "API +(http\\S+)");
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/completions"))
                 .header("Content-Type", "application/json")
                 .POST(HttpRequest.BodyPublishers.ofString(
@@ -201,7 +201,7 @@ class CudaCommandsSystemTest {
                 NO_DEVICE + " | this process sees no NVIDIA device"
             })
     void theRunContinuesWithoutAGpuThatFails(int error, String reason) throws Exception {
-        fault(1, error, LATER);
+        fault(1, error, LAUNCHES_BEFORE_FAULT);
         Process node = train(TinyRun.write(folder, TinyRun.ENDLESS), "--workers", 2, "--threads", 1);
         await().atMost(DEADLINE).until(() -> !node.isAlive() || events().contains("GPU 1 failed"));
         if (error == NO_DEVICE) {
@@ -209,10 +209,10 @@ class CudaCommandsSystemTest {
         }
 
         await().atMost(DEADLINE).until(() -> !node.isAlive() || events().contains("the worker was refused"));
-        assertThat(events()).as(said()).containsPattern("the worker was refused: .*" + reason);
+        assertThat(events()).as(output()).containsPattern("the worker was refused: .*" + reason);
         long steps = run().steps();
         await().atMost(DEADLINE).until(() -> !node.isAlive() || run().steps() > steps + 20);
-        assertThat(node.isAlive()).as(said()).isTrue();
+        assertThat(node.isAlive()).as(output()).isTrue();
     }
 
     @Test
@@ -221,9 +221,9 @@ class CudaCommandsSystemTest {
         environment.put("STAND_IN_MODE", "count");
         Path file = folder.resolve("report.json");
 
-        String said = fails(start("doctor", "--gpu", "--report", file));
+        String output = fails(start("doctor", "--gpu", "--report", file));
 
-        assertThat(said).contains("Stand-in, 80", "the driver locks memory", "tokens/s", "bf16-mixed, qwen3: ");
+        assertThat(output).contains("Stand-in, 80", "the driver locks memory", "tokens/s", "bf16-mixed, qwen3: ");
         JsonNode report = JSON.readTree(file.toFile());
         assertThat(report.path("self_test")).hasSize(26).allSatisfy(test -> {
             assertThat(test.path("repeatable").asBoolean()).as("%s", test).isTrue();
@@ -265,10 +265,10 @@ class CudaCommandsSystemTest {
         return Files.exists(file) ? Files.readString(file) : "";
     }
 
-    private Process train(Path recipe, Object... more) throws IOException {
+    private Process train(Path recipe, Object... extraArguments) throws IOException {
         List<Object> arguments = new ArrayList<>(List.of("train", recipe, "--dir", run().dir()));
         arguments.addAll(List.of("--set", "train.device=cuda", "--set", "train.precision=bf16-mixed"));
-        arguments.addAll(List.of(more));
+        arguments.addAll(List.of(extraArguments));
         return start(arguments.toArray());
     }
 
@@ -283,33 +283,33 @@ class CudaCommandsSystemTest {
         return process;
     }
 
-    private String said() throws IOException {
+    private String output() throws IOException {
         return Files.readString(folder.resolve("said"));
     }
 
     /** Waits for a line of a command that keeps running, and returns the pattern's group. */
-    private String printed(Process process, String pattern) throws IOException {
+    private String awaitOutput(Process process, String pattern) throws IOException {
         Pattern line = Pattern.compile(pattern + "\n");
         await().atMost(DEADLINE)
-                .until(() -> !process.isAlive() || line.matcher(said()).find());
-        Matcher found = line.matcher(said());
-        assertThat(found.find()).as(said()).isTrue();
+                .until(() -> !process.isAlive() || line.matcher(output()).find());
+        Matcher found = line.matcher(output());
+        assertThat(found.find()).as(output()).isTrue();
         return found.group(1);
     }
 
     private void succeeds(Process process) throws Exception {
-        ends(process, 0);
+        awaitExit(process, 0);
     }
 
     private String fails(Process process) throws Exception {
-        ends(process, 1);
-        return said();
+        awaitExit(process, 1);
+        return output();
     }
 
-    private void ends(Process process, int exitCode) throws Exception {
+    private void awaitExit(Process process, int exitCode) throws Exception {
         assertThat(process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
-                .as(said())
+                .as(output())
                 .isTrue();
-        assertThat(process.exitValue()).as(said()).isEqualTo(exitCode);
+        assertThat(process.exitValue()).as(output()).isEqualTo(exitCode);
     }
 }

@@ -46,7 +46,7 @@ class CudaFinetuneSystemTest {
     }
 
     @Test
-    void finetuneFollowsTheCpuAndImprovesTheModel() throws Exception {
+    void finetuneMatchesTheCpuAndImprovesTheModel() throws Exception {
         Path model = TinyModel.write(folder.resolve("start"));
 
         assertThat(finetune(0, model, "gpu", "--set=train.steps=12"))
@@ -84,9 +84,9 @@ class CudaFinetuneSystemTest {
     void eightBillionParametersFit() throws Exception {
         // Tests use only C1, which needs minutes for each digest of this model.
         environment.put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=4");
-        String said = finetune(0, largeModel(), "out", "--set=train.steps=2");
+        String output = finetune(0, largeModel(), "out", "--set=train.steps=2");
 
-        assertThat(said).contains("LoRA of rank 16", "in bf16-mixed", "  after:");
+        assertThat(output).contains("LoRA of rank 16", "in bf16-mixed", "  after:");
         assertThat(losses("out")).hasSize(2);
         assertThat(folder.resolve("out/model/config.json")).content().contains("bfloat16");
     }
@@ -98,9 +98,9 @@ class CudaFinetuneSystemTest {
                 folder.resolve("notes.txt"),
                 Files.readString(TinyModel.home().resolve("LICENSE")).substring(0, 4000));
 
-        String said = run(0, List.of("quickstart", "--in", text, "--dir", folder.resolve("mine")));
+        String output = run(0, List.of("quickstart", "--in", text, "--dir", folder.resolve("mine")));
 
-        assertThat(said).contains("Device: 1 GPU", "in fp32 because the card has no bf16");
+        assertThat(output).contains("Device: 1 GPU", "in fp32 because the card has no bf16");
         assertThat(folder.resolve("mine/recipe.yaml")).content().contains("device: cuda", "precision: fp32");
         double[] losses = losses("mine");
         assertThat(losses[losses.length - 1]).isPositive().isLessThan(losses[0]);
@@ -125,7 +125,7 @@ class CudaFinetuneSystemTest {
         return losses;
     }
 
-    private String finetune(int exitCode, Path model, String out, String... more) throws IOException {
+    private String finetune(int exitCode, Path model, String out, String... extraArguments) throws IOException {
         Path data = Files.writeString(
                 folder.resolve("rows.csv"),
                 IntStream.range(0, 20)
@@ -133,7 +133,7 @@ class CudaFinetuneSystemTest {
                         .collect(Collectors.joining("\n", "question,answer\n", "\n")));
         List<Object> arguments =
                 new ArrayList<>(List.of("finetune", model, "--data", data, "--out", folder.resolve(out)));
-        arguments.addAll(List.of(more));
+        arguments.addAll(List.of(extraArguments));
         return run(exitCode, arguments);
     }
 
@@ -146,8 +146,8 @@ class CudaFinetuneSystemTest {
         builder.environment().putAll(environment);
         process = builder.start();
         await().atMost(DEADLINE).until(() -> !process.isAlive());
-        String said = Files.readString(log);
-        assertThat(process.exitValue()).as(said).isEqualTo(exitCode);
-        return said;
+        String output = Files.readString(log);
+        assertThat(process.exitValue()).as(output).isEqualTo(exitCode);
+        return output;
     }
 }

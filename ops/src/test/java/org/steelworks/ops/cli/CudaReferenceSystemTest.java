@@ -35,13 +35,13 @@ class CudaReferenceSystemTest {
     private Path folder;
 
     @Test
-    void theRowsAreThoseOfOneProcessAfterAKillAndAStop() throws Exception {
+    void shouldMatchSingleProcessRowsAfterAKillAndAStop() throws Exception {
         Path recipe = recipe();
         Path run = folder.resolve("run");
         try (NodeProcesses cluster = new NodeProcesses(folder.resolve("nodes"))) {
             cluster.start(NodeProcesses.CONTROL, "control", Map.of(CudaDevices.VARIABLE, ""));
             cluster.start("worker", "gpu", "worker.slots = 2");
-            await().atMost(WAIT).until(() -> cluster.up() == 2);
+            await().atMost(WAIT).until(() -> cluster.countUpMembers() == 2);
             String id = cluster.ok("submit", recipe, "--dir", run);
 
             await().atMost(WAIT)
@@ -49,7 +49,7 @@ class CudaReferenceSystemTest {
                     .until(() -> run.resolve("reference.pass/scores").toFile().length() > 0);
             ProcessHandle.current()
                     .descendants()
-                    .filter(CudaReferenceSystemTest::scores)
+                    .filter(CudaReferenceSystemTest::isScorer)
                     .forEach(ProcessHandle::destroyForcibly);
             await().atMost(WAIT)
                     .until(() -> Files.readString(run.resolve("events.jsonl")).contains("scorer_lost"));
@@ -65,17 +65,17 @@ class CudaReferenceSystemTest {
 
         RunSpec.Training spec =
                 RunRecipes.reader().read(recipe, Overrides.none()).training();
-        Path alone = Files.createDirectory(folder.resolve("alone"));
+        Path singleProcessDir = Files.createDirectory(folder.resolve("alone"));
         try (ReferenceScorer scorer = new ReferenceScorer(ReferenceScorer.Settings.of(spec), folder.resolve("other"))) {
-            ExampleRows.write(TuningExamples.request(spec), spec.data().order(), alone, scorer, RowsProgress.NONE);
+            ExampleRows.write(TuningExamples.request(spec), spec.data().order(), singleProcessDir, scorer, RowsProgress.NONE);
         }
-        assertThat(Disk.list(alone.resolve("train-1"), file -> file.toString().endsWith(".bin")))
+        assertThat(Disk.list(singleProcessDir.resolve("train-1"), file -> file.toString().endsWith(".bin")))
                 .isNotEmpty()
                 .allSatisfy(shard -> assertThat(shard)
-                        .hasSameBinaryContentAs(run.resolve("examples").resolve(alone.relativize(shard))));
+                        .hasSameBinaryContentAs(run.resolve("examples").resolve(singleProcessDir.relativize(shard))));
     }
 
-    private static boolean scores(ProcessHandle process) {
+    private static boolean isScorer(ProcessHandle process) {
         try {
             return Files.readString(Path.of("/proc/" + process.pid() + "/cmdline"))
                     .contains(EvalMain.class.getName());

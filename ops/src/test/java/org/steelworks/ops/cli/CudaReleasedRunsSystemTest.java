@@ -32,8 +32,8 @@ class CudaReleasedRunsSystemTest {
     private ReleasedFolders folders;
 
     @BeforeEach
-    void lay() throws IOException {
-        folders = ReleasedFolders.lay("gpu.zip", ROOT);
+    void extractFolders() throws IOException {
+        folders = ReleasedFolders.extract("gpu.zip", ROOT);
     }
 
     @AfterEach
@@ -43,7 +43,7 @@ class CudaReleasedRunsSystemTest {
 
     @ParameterizedTest
     @CsvSource({"lora, 40", "grpo, 20"})
-    void aRunOpensWholeAndResumesInANewChapter(String name, int steps) throws IOException {
+    void shouldOpenIntactAndResumeInANewChapter(String name, int steps) throws IOException {
         Path run = ROOT.resolve(name);
         String ledger = Files.readString(run.resolve("ledger.jsonl"));
         List<String> before = Files.readAllLines(run.resolve("metrics.jsonl"));

@@ -65,8 +65,8 @@ class CudaRunsSystemTest {
 
     @ParameterizedTest(name = "LoRA rank {0}, {1}, sums in {2}, kill: {3}")
     @CsvSource({"0, bf16-mixed, bf16, true", "4, fp32, fp32, false"})
-    void pretrainingFollowsTheCpu(int rank, String precision, String sums, boolean kill) throws IOException {
-        compare("pretrain", rank, precision, sums, kill);
+    void pretrainingMatchesTheCpu(int rank, String precision, String reduceDtype, boolean kill) throws IOException {
+        compare("pretrain", rank, precision, reduceDtype, kill);
     }
 
     @ParameterizedTest(name = "{0}, LoRA rank {1}, {2}, kill: {3}")
@@ -79,7 +79,7 @@ class CudaRunsSystemTest {
         "grpo, 4, fp32,       false",
         "grpo, 4, bf16-mixed, true"
     })
-    void fineTuningFollowsTheCpu(String kind, int rank, String precision, boolean kill) throws IOException {
+    void fineTuningMatchesTheCpu(String kind, int rank, String precision, boolean kill) throws IOException {
         compare(kind, rank, precision, "fp32", kill);
     }
 
@@ -87,12 +87,12 @@ class CudaRunsSystemTest {
      * Compares a GPU run with a CPU run. With {@code kill}, a third run loses one of its two workers and must be
      * bit-identical to the fault-free GPU run.
      */
-    private static void compare(String kind, int rank, String precision, String sums, boolean kill) throws IOException {
-        Path recipe = recipe(kind, rank, precision, sums);
+    private static void compare(String kind, int rank, String precision, String reduceDtype, boolean kill) throws IOException {
+        Path recipe = recipe(kind, rank, precision, reduceDtype);
         Job cpu = submit(recipe, "cpu", 1);
         Job gpu = submit(recipe, "cuda", 1);
         List<JsonNode> expected = finish(cpu);
-        List<JsonNode> found = finish(gpu);
+        List<JsonNode> actual = finish(gpu);
 
         if (kill) {
             Job disturbed = submit(recipe, "cuda", 2);
@@ -107,22 +107,22 @@ class CudaRunsSystemTest {
         assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("cuda.self_test");
         if (kind.equals("grpo") && !precision.equals("fp32")) {
             // The two devices soon sample different tokens, which get other rewards.
-            assertClose("entropy", found, expected, SAMPLING_TOLERANCE);
+            assertClose("entropy", actual, expected, SAMPLING_TOLERANCE);
         } else {
             double tolerance = precision.equals("fp32") ? FP32_TOLERANCE : BF16_TOLERANCE;
-            assertClose("loss", found, expected, tolerance);
-            assertClose("grad_norm", found, expected, tolerance);
+            assertClose("loss", actual, expected, tolerance);
+            assertClose("grad_norm", actual, expected, tolerance);
         }
     }
 
     /** The tolerance is relative to the metric's largest value, because a loss can pass through zero. */
-    private static void assertClose(String metric, List<JsonNode> found, List<JsonNode> expected, double tolerance) {
+    private static void assertClose(String metric, List<JsonNode> actual, List<JsonNode> expected, double tolerance) {
         double scale = expected.stream()
                 .mapToDouble(step -> Math.abs(step.required(metric).asDouble()))
                 .max()
                 .orElseThrow();
         assertThat(scale).as(metric).isPositive();
-        assertThat(column(found, metric))
+        assertThat(column(actual, metric))
                 .as(metric)
                 .containsExactly(column(expected, metric), within(tolerance * scale));
     }
@@ -141,7 +141,7 @@ class CudaRunsSystemTest {
         Files.write(folder.resolve(kind + ".jsonl"), rows);
     }
 
-    private static Path recipe(String kind, int rank, String precision, String sums) throws IOException {
+    private static Path recipe(String kind, int rank, String precision, String reduceDtype) throws IOException {
         String config = kind.equals("pretrain") ? ", config: model/config.json" : "";
         String data =
                 switch (kind) {
@@ -172,7 +172,7 @@ class CudaRunsSystemTest {
                   schedule: {name: constant, warmup_steps: 1}
                 cluster: {threads_per_worker: 1}
                 """
-                        .formatted(kind, config, rank, data, STEPS, precision, sums));
+                        .formatted(kind, config, rank, data, STEPS, precision, reduceDtype));
     }
 
     private static Job submit(Path recipe, String device, int workers) {

@@ -21,29 +21,29 @@ class DataAddSystemTest extends ChangingDataScenario {
     /** In the default suite, {@link DataMixSystemTest} and {@link FeedNodesSystemTest} add data to a running job. */
     @Test
     @Tag("long")
-    void aJobTakesDataInWhileItRunsAndItsNodeIsKilled() throws Exception {
+    void shouldAddDataToARunningJobAndSurviveANodeKill() throws Exception {
         Path recipe = permuted(TinyRun.write(dir, TinyRun.ENDLESS));
         int port = FreePort.find();
         url = "http://127.0.0.1:" + port;
         String id;
         Path run;
-        Process node = up(port);
+        Process node = startCluster(port);
         try {
             id = submitted(recipe);
             await(id, job -> job.path("step").asLong() >= 40);
             run = Path.of(job(id).path("dir").asText());
-            Path more = TinyRun.writeMore(dir, "more", 13);
-            CliRun added = steel("data", "add", id, more);
+            Path extraShards = TinyRun.writeMore(dir, "more", 13);
+            CliRun added = steel("data", "add", id, extraShards);
             assertThat(added.exitCode()).as(added.err()).isZero();
             assertThat(added.err()).contains("1 shard more, 32 blocks");
-            refusals(id, more);
-            await(id, job -> place(run, 0) >= 0 && job.path("step").asLong() >= place(run, 0) + 30);
-            assertThat(place(run, 0)).isGreaterThanOrEqualTo(40);
+            assertInvalidAdditionsRejected(id, extraShards);
+            await(id, job -> lastStepBeforeChange(run, 0) >= 0 && job.path("step").asLong() >= lastStepBeforeChange(run, 0) + 30);
+            assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(40);
             SteelProcess.kill(node);
         } finally {
             node.destroyForcibly();
         }
-        node = up(port);
+        node = startCluster(port);
         try {
             await(
                     id,
@@ -53,13 +53,13 @@ class DataAddSystemTest extends ChangingDataScenario {
             await(id, job -> job.path("state").asText().equals("stopped"));
             CliRun added = steel("data", "add", id, TinyRun.writeMore(dir, "evenmore", 17), "--set", "0");
             assertThat(added.exitCode()).as(added.err()).isZero();
-            assertThat(place(run, 1)).as("it waits").isEqualTo(-1);
+            assertThat(lastStepBeforeChange(run, 1)).as("it waits").isEqualTo(-1);
             assertThat(steel("resume", id).exitCode()).isZero();
             stopAfter(id, run, 1);
         } finally {
             node.destroyForcibly();
         }
-        assertThat(place(run, 1)).isGreaterThanOrEqualTo(place(run, 0));
+        assertThat(lastStepBeforeChange(run, 1)).isGreaterThanOrEqualTo(lastStepBeforeChange(run, 0));
         assertThat(Files.readAllLines(run.resolve("events.jsonl")))
                 .filteredOn(line -> line.contains("\"data_added\""))
                 .hasSize(2);
@@ -68,7 +68,7 @@ class DataAddSystemTest extends ChangingDataScenario {
     }
 
     @Test
-    void aRunThatWasKilledTakesDataInWhenItIsResumed() throws Exception {
+    void shouldUseAddedDataWhenAKilledRunResumes() throws Exception {
         Path recipe = permuted(TinyRun.write(dir, STEPS));
         Path run = dir.resolve("run");
         Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
@@ -88,26 +88,26 @@ class DataAddSystemTest extends ChangingDataScenario {
         CliRun resumed = CliRun.of("train", recipe, "--dir", run, "--workers", 1, "--resume");
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
         assertThat(new TrainedRun(run).steps()).isEqualTo(STEPS);
-        assertThat(place(run, 0)).isGreaterThanOrEqualTo(30);
+        assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(30);
         assertSameAsUndisturbed(recipe, run);
 
         Files.move(dir.resolve("more"), dir.resolve("away"));
-        CliRun gone = CliRun.of("ledger", "verify", run, "--from", STEPS);
-        assertThat(gone.exitCode()).isNotZero();
-        assertThat(gone.err()).contains(dir.resolve("more").toString());
+        CliRun missingData = CliRun.of("ledger", "verify", run, "--from", STEPS);
+        assertThat(missingData.exitCode()).isNotZero();
+        assertThat(missingData.err()).contains(dir.resolve("more").toString());
     }
 
-    private void refusals(String id, Path more) throws IOException {
-        CliRun twice = steel("data", "add", id, more);
+    private void assertInvalidAdditionsRejected(String id, Path extraShards) throws IOException {
+        CliRun twice = steel("data", "add", id, extraShards);
         assertThat(twice.exitCode()).isEqualTo(2);
         assertThat(twice.err())
                 .contains("more/tiny_process0_0000000000.bin has the same content")
                 .contains("STEEL-2009");
-        assertThat(steel("data", "add", "nothing-0007", more).exitCode()).isEqualTo(4);
+        assertThat(steel("data", "add", "nothing-0007", extraShards).exitCode()).isEqualTo(4);
         assertThat(steel("data", "add", id).exitCode()).isEqualTo(2);
-        CliRun nowhere = steel("data", "add", id, dir.resolve("nowhere"));
-        assertThat(nowhere.exitCode()).isEqualTo(2);
-        assertThat(nowhere.err()).contains(dir.resolve("nowhere").toString());
+        CliRun missingPath = steel("data", "add", id, dir.resolve("nowhere"));
+        assertThat(missingPath.exitCode()).isEqualTo(2);
+        assertThat(missingPath.err()).contains(dir.resolve("nowhere").toString());
         CliRun set = steel("data", "add", id, TinyRun.writeMore(dir, "other", 19), "--set", "1");
         assertThat(set.exitCode()).isEqualTo(2);
         assertThat(set.err()).contains("no shard set '1'").contains("0: " + dir.resolve("shards"));

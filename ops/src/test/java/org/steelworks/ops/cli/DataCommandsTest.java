@@ -105,7 +105,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void prepareByARecipeOfItsKind() throws IOException {
+    void prepareAcceptsAJobRecipe() throws IOException {
         write("raw/stories.jsonl", DOCUMENTS);
         Path recipe = write(
                 "clean.yaml",
@@ -117,9 +117,9 @@ class DataCommandsTest {
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(Files.readAllLines(out.resolve("stories.jsonl"))).hasSize(2);
         assertThat(Files.readAllLines(out.resolve("trace.jsonl"))).hasSize(1);
-        CliRun nowhere = CliRun.of("prepare", recipe);
-        assertThat(nowhere.exitCode()).isEqualTo(2);
-        assertThat(nowhere.err()).contains("--out D").contains("prepare.out in");
+        CliRun withoutOutput = CliRun.of("prepare", recipe);
+        assertThat(withoutOutput.exitCode()).isEqualTo(2);
+        assertThat(withoutOutput.err()).contains("--out D").contains("prepare.out in");
         CliRun bare = CliRun.of("prepare", "--in", folder.resolve("raw"), "--recipe", "steel-text");
         assertThat(bare.exitCode()).isEqualTo(2);
         assertThat(bare.err()).contains("--out D");
@@ -178,7 +178,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void documentsOfAnotherSetAreNotReplacedWhereTheReportNamesNoInput() throws IOException {
+    void anotherDatasetIsNotOverwrittenIfTheReportNamesNoInput() throws IOException {
         Path out = folder.resolve("clean");
         write("clean/report.json", "{\"sets\":[{\"name\":\"tales\"}]}");
         Path in = write("stories.jsonl", DOCUMENTS);
@@ -193,7 +193,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void prepareRefusesWhatItCannotUse() throws IOException {
+    void prepareRejectsInvalidInput() throws IOException {
         Path in = write("raw.jsonl", DOCUMENTS);
         Path out = folder.resolve("clean");
         CliRun missing = CliRun.of("prepare", "--in", folder.resolve("none"), "--recipe", "steel-text", "--out", out);
@@ -216,7 +216,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void convertKeepsTheTextAsTheFormatSays() throws IOException {
+    void convertAppliesTheFormatsTextLayout() throws IOException {
         Path in = write(
                 "baike.json",
                 "{\"title\":\"茶\",\"summary\":\"一种饮料，常温热饮皆可，历史悠久。\",\"sections\":[{\"title\":\"分类\",\"content\":\"绿茶\"}]}\n");
@@ -241,7 +241,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void convertTellsOfFilesThatAreNoUsualText() throws IOException {
+    void convertReportsUnusualFiles() throws IOException {
         Files.write(write("in/gbk.txt", ""), "小鸟在树上唱歌，孩子们在院子里读书。\n".repeat(40).getBytes("GB18030"));
         write("in/all.zip", "PK");
         write("elsewhere/a.txt", "a text");
@@ -258,7 +258,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void aLinkToAFolderThatIsNamedItselfIsFollowed() throws IOException {
+    void aFolderLinkGivenAsInputIsFollowed() throws IOException {
         write("elsewhere/deep/a.txt", "The ferry leaves the harbour at noon.");
         Path link = Files.createSymbolicLink(folder.resolve("texts"), folder.resolve("elsewhere"));
 
@@ -413,7 +413,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void damagedFilesCostThemselves() throws IOException {
+    void damagedFilesDoNotAffectOtherFiles() throws IOException {
         write("in/a.jsonl", "{\"text\":\"sound\"}\n");
         write("in/b.parquet", "PAR1 and no more of a table");
         write("in/c.json", "[{\"text\":\"also sound\"},{\"text\":\"endless");
@@ -482,15 +482,15 @@ class DataCommandsTest {
     }
 
     @Test
-    void packSaysWherePaddingCannotBeToldFromAnEnd() throws IOException {
+    void packWarnsIfThePadTokenIsTheEndToken() throws IOException {
         Path in = write("docs.jsonl", "{\"text\":\"hello\"}\n");
-        Path words = TinyModel.write(folder.resolve("words"));
-        Path config = words.resolve("tokenizer_config.json");
+        Path tokenizer = TinyModel.write(folder.resolve("words"));
+        Path config = tokenizer.resolve("tokenizer_config.json");
         ObjectNode changed = (ObjectNode) JSON.readTree(config.toFile());
         changed.set("pad_token", changed.get("eos_token"));
         Files.writeString(config, changed.toString());
 
-        CliRun run = CliRun.of("pack", "--in", in, "--tokenizer", words, "--out", folder.resolve("s"), "--block", 4);
+        CliRun run = CliRun.of("pack", "--in", in, "--tokenizer", tokenizer, "--out", folder.resolve("s"), "--block", 4);
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.err()).contains("train.ignore_index: 261").contains("-100");
         CliRun usual = CliRun.of(
@@ -499,7 +499,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void packNamesWhatIsWrong() throws IOException {
+    void packExplainsInvalidInput() throws IOException {
         Path in = write("docs.jsonl", "{\"text\":\"hello\"}\n");
         Path out = folder.resolve("shards");
         CliRun none =

@@ -19,13 +19,13 @@ import org.junit.jupiter.api.Timeout;
 class DataMixSystemTest extends ChangingDataScenario {
 
     @Test
-    void aJobIsMixedAnewWhileItRunsAndItsNodeIsKilled() throws Exception {
+    void shouldReweightARunningJobAndSurviveANodeKill() throws Exception {
         Path recipe = permuted(TinyRun.writeMixture(dir, TinyRun.ENDLESS));
         int port = FreePort.find();
         url = "http://127.0.0.1:" + port;
         String id;
         Path run;
-        Process node = up(port);
+        Process node = startCluster(port);
         try {
             id = submitted(recipe);
             await(id, job -> job.path("step").asLong() >= 40);
@@ -33,31 +33,31 @@ class DataMixSystemTest extends ChangingDataScenario {
             CliRun mixed = steel("data", "mix", id, dir.resolve("more") + "=0.5");
             assertThat(mixed.exitCode()).as(mixed.err()).isZero();
             assertThat(mixed.err()).contains("Job " + id + " has new weights: set 0 1.0, set 1 0.5");
-            refusals(id);
-            await(id, job -> place(run, 0) >= 0 && job.path("step").asLong() >= place(run, 0) + 30);
-            assertThat(place(run, 0)).isGreaterThanOrEqualTo(40);
+            assertInvalidWeightsRejected(id);
+            await(id, job -> lastStepBeforeChange(run, 0) >= 0 && job.path("step").asLong() >= lastStepBeforeChange(run, 0) + 30);
+            assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(40);
             CliRun added = steel("data", "add", id, TinyRun.writeMore(dir, "evenmore", 13), "--set", "1");
             assertThat(added.exitCode()).as(added.err()).isZero();
-            CliRun resting = steel("data", "mix", id, "0=0");
-            assertThat(resting.exitCode()).as(resting.err()).isZero();
+            CliRun zeroWeight = steel("data", "mix", id, "0=0");
+            assertThat(zeroWeight.exitCode()).as(zeroWeight.err()).isZero();
             SteelProcess.kill(node);
         } finally {
             node.destroyForcibly();
         }
-        node = up(port);
+        node = startCluster(port);
         try {
-            await(id, job -> place(run, 2) >= 0 && job.path("step").asLong() >= place(run, 2) + 10);
+            await(id, job -> lastStepBeforeChange(run, 2) >= 0 && job.path("step").asLong() >= lastStepBeforeChange(run, 2) + 10);
             assertThat(steel("stop", id).exitCode()).isZero();
             await(id, job -> job.path("state").asText().equals("stopped"));
             CliRun mixed = steel("data", "mix", id, "0=2", "1=3");
             assertThat(mixed.exitCode()).as(mixed.err()).isZero();
-            assertThat(place(run, 3)).as("it waits").isEqualTo(-1);
+            assertThat(lastStepBeforeChange(run, 3)).as("it waits").isEqualTo(-1);
             assertThat(steel("resume", id).exitCode()).isZero();
             stopAfter(id, run, 3);
         } finally {
             node.destroyForcibly();
         }
-        assertThat(place(run, 3)).isGreaterThanOrEqualTo(place(run, 2));
+        assertThat(lastStepBeforeChange(run, 3)).isGreaterThanOrEqualTo(lastStepBeforeChange(run, 2));
         assertThat(Files.readAllLines(run.resolve("events.jsonl")))
                 .filteredOn(line -> line.contains("\"data_mixed\""))
                 .as("the second may have been lost with the node, its weights not")
@@ -69,7 +69,7 @@ class DataMixSystemTest extends ChangingDataScenario {
     /** In the default suite, {@link DataAddSystemTest} changes the data of a killed run. */
     @Test
     @Tag("long")
-    void aRunThatWasKilledIsMixedAnewWhenItIsResumed() throws Exception {
+    void shouldUseNewWeightsWhenAKilledRunResumes() throws Exception {
         Path recipe = permuted(TinyRun.writeMixture(dir, STEPS));
         Path run = dir.resolve("run");
         Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
@@ -98,11 +98,11 @@ class DataMixSystemTest extends ChangingDataScenario {
         CliRun resumed = CliRun.of("train", recipe, "--dir", run, "--workers", 1, "--resume");
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
         assertThat(new TrainedRun(run).steps()).isEqualTo(STEPS);
-        assertThat(place(run, 0)).isGreaterThanOrEqualTo(30);
+        assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(30);
         assertSameAsUndisturbed(recipe, run);
     }
 
-    private void refusals(String id) throws IOException {
+    private void assertInvalidWeightsRejected(String id) throws IOException {
         CliRun same = steel("data", "mix", id, "0=2", "1=1");
         assertThat(same.exitCode()).isEqualTo(2);
         assertThat(same.err()).contains("draws its sets as 2 : 1 already").contains("STEEL-2009");

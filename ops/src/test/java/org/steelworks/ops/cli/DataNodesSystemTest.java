@@ -34,14 +34,14 @@ class DataNodesSystemTest {
     private static final int FAULTS = Integer.getInteger("steel.nodes.faults", 3);
     private static final long SEED = Long.getLong("steel.seed", 23);
     private static final int LINES = 20;
-    private static final int FILES_A_SET = 20 * (1 + FAULTS);
+    private static final int FILES_PER_SET = 20 * (1 + FAULTS);
     private static final Duration WAIT = Duration.ofMinutes(4);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private Path folder;
     private int units;
-    private Map<String, String> whole;
-    private JsonNode wholeReport;
+    private Map<String, String> expectedDigests;
+    private JsonNode expectedReport;
 
     @BeforeAll
     void cleanInOneProcess(@TempDir Path shared) throws Exception {
@@ -61,9 +61,9 @@ class DataNodesSystemTest {
                         .formatted(raw.resolve("stories"), raw.resolve("exercises")));
         CliRun run = CliRun.of("prepare", folder.resolve("clean.yaml"), "--out", folder.resolve("whole"), "-q");
         assertThat(run.exitCode()).as(run.err()).isZero();
-        whole = folder("whole").digests();
-        wholeReport = report("whole");
-        assertThat(whole).containsKeys("stories.jsonl", "exercises.jsonl", "trace.jsonl", "report.html");
+        expectedDigests = folder("whole").digests();
+        expectedReport = report("whole");
+        assertThat(expectedDigests).containsKeys("stories.jsonl", "exercises.jsonl", "trace.jsonl", "report.html");
     }
 
     /**
@@ -76,11 +76,11 @@ class DataNodesSystemTest {
             // ISO-8859-1 preserves the bytes; some lines are not valid UTF-8
             List<String> lines = Files.readAllLines(corpus.resolve(name), StandardCharsets.ISO_8859_1);
             Files.createDirectories(to.resolve(name).getParent());
-            int most = Math.min(lines.size(), LINES * FILES_A_SET);
-            for (int line = 0; line < most; line += LINES) {
+            int lineCount = Math.min(lines.size(), LINES * FILES_PER_SET);
+            for (int line = 0; line < lineCount; line += LINES) {
                 Files.write(
                         to.resolve(name).resolveSibling("part-%04d.jsonl".formatted(line / LINES)),
-                        lines.subList(line, Math.min(most, line + LINES)),
+                        lines.subList(line, Math.min(lineCount, line + LINES)),
                         StandardCharsets.ISO_8859_1);
                 files++;
             }
@@ -118,8 +118,8 @@ class DataNodesSystemTest {
     private void assertEnded(NodeProcesses cluster, String id, String out) throws Exception {
         JsonNode job = cluster.json("job", id, "--json");
         assertThat(job.path("state").asText()).as("%s%n%s", job, cluster.logs()).isEqualTo("succeeded");
-        assertThat(folder(out).digests()).as("seed %d", SEED).isEqualTo(whole);
-        assertThat(report(out)).as("seed %d", SEED).isEqualTo(wholeReport);
+        assertThat(folder(out).digests()).as("seed %d", SEED).isEqualTo(expectedDigests);
+        assertThat(report(out)).as("seed %d", SEED).isEqualTo(expectedReport);
         assertThat(job.path("step").asLong()).isEqualTo(units);
         assertThat(job.path("steps").asLong()).isEqualTo(units);
     }
@@ -127,9 +127,9 @@ class DataNodesSystemTest {
     /** The default suite covers three nodes in the test that kills processes. */
     @Test
     @Tag("long")
-    void shouldGiveTheFilesOfOneProcessOnThreeNodes() throws Exception {
+    void shouldMatchSingleProcessOutputOnThreeNodes() throws Exception {
         String out = "on-3";
-        try (NodeProcesses cluster = started(out, List.of("data-0", "data-1", "data-2"))) {
+        try (NodeProcesses cluster = startCluster(out, List.of("data-0", "data-1", "data-2"))) {
             String id = submit(cluster, out);
             await().atMost(WAIT).until(() -> state(cluster, id).matches("succeeded|failed"));
 
@@ -159,12 +159,12 @@ class DataNodesSystemTest {
         Random random = new Random(SEED);
         List<String> nodes = List.of("data-0", "data-1", "data-2");
         String out = "killed";
-        try (NodeProcesses cluster = started(out, nodes)) {
+        try (NodeProcesses cluster = startCluster(out, nodes)) {
             String id = submit(cluster, out);
             int killed = 0;
             for (int fault = 0; fault < FAULTS; fault++) {
-                long moment = (units - 10L) * (fault + 1) / (FAULTS + 1) + random.nextInt(5);
-                awaitUnits(cluster, id, out, moment);
+                long unitsBeforeKill = (units - 10L) * (fault + 1) / (FAULTS + 1) + random.nextInt(5);
+                awaitUnits(cluster, id, out, unitsBeforeKill);
                 if (state(cluster, id).equals("succeeded")) {
                     break;
                 }
@@ -184,25 +184,25 @@ class DataNodesSystemTest {
     /** The short form is in {@code DataNodesActorTest}. */
     @Test
     @Tag("long")
-    void shouldBeSafeFromANodeThatWasPausedAndComesBack() throws Exception {
+    void shouldTolerateAPausedNodeThatResumes() throws Exception {
         String out = "paused";
-        try (NodeProcesses cluster = started(out, List.of("data-0", "data-1"))) {
+        try (NodeProcesses cluster = startCluster(out, List.of("data-0", "data-1"))) {
             String id = submit(cluster, out);
             awaitUnits(cluster, id, out, 5);
             cluster.pause("data-0");
             await().atMost(WAIT)
                     .until(() ->
                             cluster.json("status", "--json").path("members").size() == 2);
-            cluster.goOn("data-0");
+            cluster.resume("data-0");
             await().atMost(WAIT).until(() -> state(cluster, id).matches("succeeded|failed"));
-            await().atMost(WAIT).until(() -> cluster.up() == 3);
+            await().atMost(WAIT).until(() -> cluster.countUpMembers() == 3);
 
             assertEnded(cluster, id, out);
             assertThat(cluster.steel("logs", id).out()).contains("node_lost", "unit_moved", "is done elsewhere");
         }
     }
 
-    private NodeProcesses started(String out, List<String> nodes) throws IOException, InterruptedException {
+    private NodeProcesses startCluster(String out, List<String> nodes) throws IOException, InterruptedException {
         NodeProcesses cluster = new NodeProcesses(folder.resolve("cluster-" + out));
         try {
             cluster.start(NodeProcesses.CONTROL);
@@ -211,7 +211,7 @@ class DataNodesSystemTest {
             }
             await().atMost(WAIT).until(() -> {
                 cluster.requireAlive();
-                return cluster.up() == 1 + nodes.size();
+                return cluster.countUpMembers() == 1 + nodes.size();
             });
             return cluster;
         } catch (IOException | RuntimeException | AssertionError e) {
@@ -232,7 +232,7 @@ class DataNodesSystemTest {
     @Tag("long")
     void shouldStopResumeAndWaitForItsOnlyNode() throws Exception {
         String out = "stopped";
-        try (NodeProcesses cluster = started(out, List.of())) {
+        try (NodeProcesses cluster = startCluster(out, List.of())) {
             String id = submit(cluster, out);
             await().atMost(WAIT).until(() -> cluster.json("job", id, "--json")
                     .path("reason")

@@ -24,7 +24,7 @@ class DataShowCommandTest {
 
     /** The test tokenizer has one token per byte, except for "he" and the message delimiters. */
     @Test
-    void shouldShowWhatIsLearntAndHowLongTheExamplesAre() throws IOException {
+    void shouldShowTargetTokensAndExampleLengths() throws IOException {
         recipe(
                 "sft",
                 "{\"instruction\": \"a\", \"output\": \"b\"}",
@@ -54,7 +54,7 @@ class DataShowCommandTest {
     }
 
     @Test
-    void shouldEndWithWhatARunWouldRefuse() throws IOException {
+    void shouldFailOnExamplesThatTrainingWouldReject() throws IOException {
         recipe("grpo", "{\"prompt\": \"a\", \"answer\": \"12\"}", "{\"prompt\": \"a\", \"answer\": \"twelve\"}");
 
         CliRun refused = CliRun.of("data", "show", folder.resolve("recipe.yaml"));
@@ -69,21 +69,21 @@ class DataShowCommandTest {
     void shouldNameUnusedFieldsInShowTrainAndSubmitUntilTheRecipeMapsThem() throws IOException {
         recipe("sft", "{\"question\": \"a\", \"hint\": \"warm\", \"answer\": \"b\"}");
         Path file = folder.resolve("recipe.yaml");
-        Recipe read = RunRecipes.reader().read(file, Overrides.none());
+        Recipe parsedRecipe = RunRecipes.reader().read(file, Overrides.none());
         Path run = Files.createDirectory(folder.resolve("run"));
         JsonNode submitted =
-                ChildTasks.IN_PROCESS.run(new SubmittedExamples(read)).get(0);
+                ChildTasks.IN_PROCESS.run(new SubmittedExamples(parsedRecipe)).get(0);
 
         assertThat(List.of(
                         CliRun.of("data", "show", file).out(),
-                        TuningRun.examples(TuningRun.prepared(read.training(), run), run),
+                        TuningRun.examples(TuningRun.prepared(parsedRecipe.training(), run), run),
                         submitted.path("lines").toString()))
                 .allSatisfy(report -> assertThat(report)
                         .contains("rows.jsonl: 1 row", "question as prompt", "not used: hint", "hint: 1 row, such as"));
         assertThat(submitted.at("/fields/1"))
                 .hasToString(
                         "{\"source\":\"rows.jsonl\",\"name\":\"hint\",\"use\":null,\"rows\":1,\"example\":\"warm\"}");
-        assertThat(read.resolvedYaml()).doesNotContain("fields");
+        assertThat(parsedRecipe.resolvedYaml()).doesNotContain("fields");
         assertThat(CliRun.of("data", "show", file, "--set", "data.fields.prompt='{question} ({hint})'")
                         .out())
                 .contains("a (warm)<|im_end|>", "hint as prompt")

@@ -34,8 +34,8 @@ class DoctorJoinTest {
                 .isZero();
     }
 
-    private Path machine(String name, String host) throws IOException {
-        CliRun made = CliRun.of(
+    private Path createJoinFile(String name, String host) throws IOException {
+        CliRun result = CliRun.of(
                 "cert",
                 "node",
                 name,
@@ -47,7 +47,7 @@ class DoctorJoinTest {
                 FreePort.find(),
                 "--dir",
                 dir.resolve("c"));
-        assertThat(made.exitCode()).as(made.err()).isZero();
+        assertThat(result.exitCode()).as(result.err()).isZero();
         return dir.resolve("c").resolve(name + ".join");
     }
 
@@ -62,7 +62,7 @@ class DoctorJoinTest {
 
     @Test
     void shouldSayThatNoControlNodeRuns() throws IOException {
-        CliRun run = CliRun.of("doctor", "--join", machine("gpu-2", "127.0.0.1"), "--workers", 1, "--json");
+        CliRun run = CliRun.of("doctor", "--join", createJoinFile("gpu-2", "127.0.0.1"), "--workers", 1, "--json");
 
         assertThat(run.exitCode()).as(run.err()).isEqualTo(1);
         assertThat(finding(run, "control node").path("found").asText())
@@ -77,7 +77,7 @@ class DoctorJoinTest {
 
     @Test
     void shouldFindTakenPortsAndTheFileOfAnotherMachine() throws IOException {
-        Path file = machine("gpu-3", "192.0.2.7");
+        Path file = createJoinFile("gpu-3", "192.0.2.7");
         try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getByName("0.0.0.0"))) {
             CliRun run = CliRun.of("doctor", "--join", file, "--json");
 
@@ -93,7 +93,7 @@ class DoctorJoinTest {
     void shouldCheckTheMachinesOwnSettings() throws IOException {
         Path local = Files.writeString(dir.resolve("local.conf"), "steel.aeron.udp-mtu = 1024");
 
-        CliRun run = CliRun.of("doctor", "--join", machine("gpu-2", "127.0.0.1"), "--config", local, "--json");
+        CliRun run = CliRun.of("doctor", "--join", createJoinFile("gpu-2", "127.0.0.1"), "--config", local, "--json");
 
         assertThat(finding(run, "MTU").path("found").asText()).endsWith("makes packets of 1052");
     }
@@ -104,18 +104,18 @@ class DoctorJoinTest {
         "steel.worker.threads = 0, steel.worker.threads: it must be from 1",
         "steel.node.name = other, steel.node.name comes from the join file",
     })
-    void shouldStartNoNodeWithWrongSettingsOfItsOwn(String line, String why) throws IOException {
+    void shouldNotStartANodeWithInvalidLocalSettings(String line, String reason) throws IOException {
         Path local = Files.writeString(dir.resolve("local.conf"), "\n" + line);
 
         CliRun run = CliRun.of(
-                "node", "--join", machine("gpu-2", "127.0.0.1"), "--config", local, "--dir", dir.resolve("n"));
+                "node", "--join", createJoinFile("gpu-2", "127.0.0.1"), "--config", local, "--dir", dir.resolve("n"));
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains(local + " line 2: " + why);
+        assertThat(run.err()).contains(local + " line 2: " + reason);
     }
 
     @Test
-    void shouldRefuseWhatMakesNoSense() {
+    void shouldRejectInvalidArguments() {
         assertThat(CliRun.of("doctor", "--workers", 2).err()).contains("--workers requires --join");
         assertThat(CliRun.of("doctor", "--join", dir.resolve("none.join")).err())
                 .contains("there is no such file; steel cert node writes it");

@@ -44,7 +44,7 @@ final class DrawnHistory {
     private static final int EVENTS = 5;
 
     /** The maximum number of events that may start a node. Node start-up dominates the test's time. */
-    private static final int STARTS = 2;
+    private static final int MAX_NODE_STARTS = 2;
 
     private final SplittableRandom random;
     private final Path folder;
@@ -57,7 +57,7 @@ final class DrawnHistory {
     private Path run;
     private int steps;
     private int names;
-    private int starts;
+    private int nodeStarts;
 
     /** The thread count of each step, from step 1. */
     private final List<Integer> threads = new ArrayList<>();
@@ -192,12 +192,12 @@ final class DrawnHistory {
         boolean original = random.nextBoolean();
         resume = dir -> List.of(
                 "train", original ? recipe : dir.resolve(RunFolder.RECIPE), "--set", length, "--dir", dir, "--resume");
-        starts++;
+        nodeStarts++;
     }
 
     private static final class StopAfterAStep implements JobFollower.Listener {
         private final LocalNode node;
-        private boolean asked;
+        private boolean stopRequested;
         private boolean stepped;
 
         StopAfterAStep(LocalNode node) {
@@ -217,8 +217,8 @@ final class DrawnHistory {
 
         @Override
         public void state(JobView job) {
-            if ((stepped || job.step() > 0) && !asked) {
-                asked = true;
+            if ((stepped || job.step() > 0) && !stopRequested) {
+                stopRequested = true;
                 node.ask(replyTo -> new JobScheduler.Stop(job.id(), replyTo));
             }
         }
@@ -237,7 +237,7 @@ final class DrawnHistory {
             case DELETE_INPUTS -> delete(List.of(inputs));
             case DELETE_ANCESTORS -> delete(ancestors);
             default -> {
-                if (starts++ < STARTS) {
+                if (nodeStarts++ < MAX_NODE_STARTS) {
                     finish();
                     trainFurther(event);
                 }
@@ -246,24 +246,24 @@ final class DrawnHistory {
     }
 
     private void trainFurther(Event event) {
-        int present = threads.get(steps - 1);
+        int currentThreads = threads.get(steps - 1);
         if (event == Event.FORK) {
             fork(pick(
                     "--set=checkpoint.keep=1",
                     "--set=train.optimizer.lr=3e-3",
                     "--set=train.optimizer.weight_decay=0.3"));
         } else if (event == Event.MIX && !kind.equals("pretrain")) {
-            fork("--set=data.train.1.weight=" + (2 + starts));
+            fork("--set=data.train.1.weight=" + (2 + nodeStarts));
         } else if (event == Event.CHAPTER) {
             lastChange = steps + 1;
             steps += 3;
-            train(3 - present, "continue", run, "--steps", "+3", "--new-chapter", "--threads", 3 - present);
+            train(3 - currentThreads, "continue", run, "--steps", "+3", "--new-chapter", "--threads", 3 - currentThreads);
         } else {
             if (event == Event.MIX) {
-                command("data", "mix", "--dir", run, "1=" + (2 + starts));
+                command("data", "mix", "--dir", run, "1=" + (2 + nodeStarts));
             }
             steps += 2;
-            train(present, "continue", run, "--steps", "+2");
+            train(currentThreads, "continue", run, "--steps", "+2");
         }
     }
 
@@ -295,8 +295,8 @@ final class DrawnHistory {
 
     private void delete(List<Path> folders) throws IOException {
         log.add("delete " + folders);
-        for (Path gone : folders) {
-            Disk.delete(gone);
+        for (Path path : folders) {
+            Disk.delete(path);
         }
     }
 
@@ -332,10 +332,10 @@ final class DrawnHistory {
         return out.resolve("model.safetensors");
     }
 
-    private void train(int withThreads, Object... arguments) {
+    private void train(int threadCount, Object... arguments) {
         command(Stream.concat(Stream.of(arguments), Stream.of("--workers", pick(1, 1, 2)))
                 .toArray());
-        threads.addAll(Collections.nCopies(steps - threads.size(), withThreads));
+        threads.addAll(Collections.nCopies(steps - threads.size(), threadCount));
     }
 
     private String command(Object... arguments) {

@@ -20,7 +20,7 @@ import org.steelworks.ops.lab.drill.DrillRun;
 /** {@code steel drill campaign} from its command line to its report. {@link CampaignSystemTest} is the short form. */
 @Tag("long")
 class DrillCampaignSystemTest {
-    private static final List<String> SMALL = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
+    private static final List<String> SMALL_JVM_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
     private static final int SECONDS = 30;
 
     @TempDir
@@ -28,7 +28,7 @@ class DrillCampaignSystemTest {
 
     /** Creates a home folder whose launcher starts the classes under test without building. */
     private Path home() throws IOException {
-        String command = SteelProcess.builder(SMALL, List.of()).command().stream()
+        String command = SteelProcess.builder(SMALL_JVM_FLAGS, List.of()).command().stream()
                 .map(word -> "'" + word.replace("'", "'\\''") + "'")
                 .collect(Collectors.joining(" "));
         Path home = Files.createDirectory(dir.resolve("home"));
@@ -38,7 +38,7 @@ class DrillCampaignSystemTest {
     }
 
     @Test
-    void shouldReportAnExactRunOnMoreMachinesThanItTakesWorkers() throws Exception {
+    void shouldReportAnExactRunWithMoreMachinesThanWorkers() throws Exception {
         Path log = dir.resolve("campaign.log");
         Path drill = dir.resolve("drill");
         Process campaign = SteelProcess.start(

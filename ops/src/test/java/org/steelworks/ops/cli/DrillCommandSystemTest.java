@@ -77,10 +77,10 @@ class DrillCommandSystemTest {
             // longer than the media driver's client timeout, as when a laptop sleeps or a virtual machine migrates
             CliRun paused = steel("drill", "hang", "node-1", "--yes", "node-1", "--for", "12s");
             assertThat(paused.out()).as(paused.err()).containsPattern("observed: step \\d+");
-            long awake = trained.steps();
+            long stepAfterPause = trained.steps();
             Awaitility.await("its feed goes on")
                     .atMost(Duration.ofMinutes(1))
-                    .until(() -> trained.steps() > awake + 30);
+                    .until(() -> trained.steps() > stepAfterPause + 30);
 
             Path checkpoint = stop(run);
             byte[] before = bytes(checkpoint);

@@ -94,7 +94,7 @@ class EpochTest {
                         TuningRun.examples(spec, run),
                         plan.out() + plan.err(),
                         RecipePasses.ofJob(recipe).toString()))
-                .allSatisfy(said -> assertThat(said)
+                .allSatisfy(output -> assertThat(output)
                         .contains(
                                 "0.56 passes through " + folder.resolve("large.jsonl") + " (36 samples)",
                                 "5.00 passes through " + folder.resolve("small.jsonl"),
@@ -103,7 +103,7 @@ class EpochTest {
     }
 
     @Test
-    void shouldGiveThePassesOfPretraining() throws IOException {
+    void shouldReportPassesForPretraining() throws IOException {
         TuningRun.prepared(recipe("sft", EQUAL + ", sequence_length: 96").training(), run);
         Path file = Files.writeString(
                 folder.resolve("pretrain.yaml"),
@@ -158,9 +158,9 @@ class EpochTest {
     }
 
     private static String succeed(Object... arguments) {
-        CliRun done = CliRun.of(arguments);
-        assertThat(done.exitCode()).as(done.err()).isZero();
-        return done.out();
+        CliRun result = CliRun.of(arguments);
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result.out();
     }
 
     private void assertEpochs(RunSpec.Training spec) throws IOException {

@@ -55,7 +55,7 @@ class EvalNodesSystemTest {
 
     /** Reads the output files, keyed by name without the timestamp. Removes the date and duration from results. */
     private static Map<String, String> files(Path results) throws IOException {
-        Map<String, String> all = new TreeMap<>();
+        Map<String, String> contents = new TreeMap<>();
         try (Stream<Path> files = Files.walk(results)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 String text = Files.readString(file);
@@ -64,15 +64,15 @@ class EvalNodesSystemTest {
                     node.remove(List.of("date", "total_evaluation_time_seconds"));
                     text = node.toString();
                 }
-                all.put(file.getFileName().toString().replaceFirst("_20.*", ""), text);
+                contents.put(file.getFileName().toString().replaceFirst("_20.*", ""), text);
             }
         }
-        return all;
+        return contents;
     }
 
     @Test
-    void shouldGiveTheFilesOfOneProcessWhicheverNodesAreKilled() throws Exception {
-        CliRun alone = CliRun.of(
+    void shouldMatchSingleProcessOutputWhicheverNodesAreKilled() throws Exception {
+        CliRun singleProcess = CliRun.of(
                 "eval",
                 "--model",
                 folder.resolve("model"),
@@ -82,7 +82,7 @@ class EvalNodesSystemTest {
                 folder.resolve("data"),
                 "--out",
                 folder.resolve("alone"));
-        assertThat(alone.exitCode()).as(alone.err()).isZero();
+        assertThat(singleProcess.exitCode()).as(singleProcess.err()).isZero();
 
         try (NodeProcesses cluster = new NodeProcesses(folder.resolve("nodes"))) {
             cluster.start(NodeProcesses.CONTROL);

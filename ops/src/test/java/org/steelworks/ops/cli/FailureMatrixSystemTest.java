@@ -28,7 +28,7 @@ import org.steelworks.core.testkit.Faults;
  */
 @Tag("long")
 class FailureMatrixSystemTest {
-    private static final List<String> CHOSEN =
+    private static final List<String> SELECTED_FAULTS =
             List.of(System.getProperty("steel.faults", "25").split(","));
 
     @TempDir
@@ -36,10 +36,10 @@ class FailureMatrixSystemTest {
 
     private LabRun commands;
     /** False once a row has failed. Later rows are skipped, because they would only time out. */
-    private boolean whole = true;
+    private boolean healthy = true;
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         if (commands != null) {
             commands.close();
         }
@@ -49,22 +49,22 @@ class FailureMatrixSystemTest {
     Stream<DynamicTest> faults() throws Exception {
         List<Method> rows = Arrays.stream(LabFaults.class.getDeclaredMethods())
                 .filter(row -> row.isAnnotationPresent(Faults.class))
-                .filter(row -> CHOSEN.contains("all")
-                        || Arrays.stream(numbers(row)).anyMatch(number -> CHOSEN.contains(Integer.toString(number))))
+                .filter(row -> SELECTED_FAULTS.contains("all")
+                        || Arrays.stream(numbers(row)).anyMatch(number -> SELECTED_FAULTS.contains(Integer.toString(number))))
                 .sorted(Comparator.comparing(FailureMatrixSystemTest::numbers, Arrays::compare))
                 .toList();
-        assertThat(rows).as("faults of a lab among %s", CHOSEN).isNotEmpty();
+        assertThat(rows).as("faults of a lab among %s", SELECTED_FAULTS).isNotEmpty();
 
-        commands = LabRun.shared(dir.resolve("lab"), 1);
+        commands = LabRun.withSharedDatabase(dir.resolve("lab"), 1);
         Path recipe = commands.machinesWithDrillRun(LabFaults.MACHINES.size());
         List<TrainedRun> copies = commands.submitted(recipe);
         WatchedRun run = new WatchedRun(copies);
         LabFaults faults = new LabFaults(commands, copies, run);
-        run.calmWith(LabFaults.MACHINES.size());
+        run.awaitSteadyTraining(LabFaults.MACHINES.size());
         return Stream.concat(
                 rows.stream()
-                        .takeWhile(row -> whole)
-                        .map(row -> DynamicTest.dynamicTest(name(row), () -> suffer(row, faults, run))),
+                        .takeWhile(row -> healthy)
+                        .map(row -> DynamicTest.dynamicTest(name(row), () -> inject(row, faults, run))),
                 Stream.of(DynamicTest.dynamicTest(
                         "the bits of a calm run", () -> commands.stopAndCompare(copies, recipe, dir.resolve("calm")))));
     }
@@ -77,19 +77,19 @@ class FailureMatrixSystemTest {
         return "fault " + Arrays.toString(numbers(row)) + " " + row.getName();
     }
 
-    private void suffer(Method row, LabFaults faults, WatchedRun run) throws Throwable {
-        LocalTime began = LocalTime.now(ZoneOffset.UTC).withNano(0);
+    private void inject(Method row, LabFaults faults, WatchedRun run) throws Throwable {
+        LocalTime startTime = LocalTime.now(ZoneOffset.UTC).withNano(0);
         double from = run.now();
         run.mark();
         try {
-            whole = false;
+            healthy = false;
             row.invoke(faults);
-            run.calmWith(LabFaults.MACHINES.size());
-            whole = true;
+            run.awaitSteadyTraining(LabFaults.MACHINES.size());
+            healthy = true;
         } catch (InvocationTargetException e) {
             throw e.getCause();
         } finally {
-            System.out.println(began + " " + name(row) + ": " + run.report(from));
+            System.out.println(startTime + " " + name(row) + ": " + run.report(from));
         }
     }
 }

@@ -25,18 +25,18 @@ public final class FaultyRelay implements AutoCloseable {
     private final AtomicLong relayed = new AtomicLong();
     private final AtomicInteger faults;
     private final Fault fault;
-    private final long at;
-    private final Callable<?> meanwhile;
+    private final long faultOffset;
+    private final Callable<?> onFault;
 
     /**
      * @param times how many connections get the fault
-     * @param meanwhile runs at each fault
+     * @param onFault runs at each fault
      */
-    public FaultyRelay(String server, Fault fault, long at, int times, Callable<?> meanwhile) throws IOException {
+    public FaultyRelay(String server, Fault fault, long faultOffset, int times, Callable<?> onFault) throws IOException {
         this.fault = fault;
-        this.at = at;
+        this.faultOffset = faultOffset;
         this.faults = new AtomicInteger(times);
-        this.meanwhile = meanwhile;
+        this.onFault = onFault;
         var unused = threads.submit(() -> {
             while (true) {
                 Socket client = listener.accept();
@@ -51,17 +51,17 @@ public final class FaultyRelay implements AutoCloseable {
             var unused = threads.submit(() -> client.getInputStream().transferTo(server.getOutputStream()));
             InputStream in = server.getInputStream();
             OutputStream out = client.getOutputStream();
-            byte[] piece = new byte[8192];
+            byte[] buffer = new byte[8192];
             long sent = 0;
-            for (int count = in.read(piece); count >= 0; sent += count, count = in.read(piece)) {
-                if (sent <= at && at < sent + count && faults.getAndDecrement() > 0) {
-                    meanwhile.call();
+            for (int count = in.read(buffer); count >= 0; sent += count, count = in.read(buffer)) {
+                if (sent <= faultOffset && faultOffset < sent + count && faults.getAndDecrement() > 0) {
+                    onFault.call();
                     if (fault == Fault.CUT) {
                         return null;
                     }
-                    piece[(int) (at - sent)] ^= 1;
+                    buffer[(int) (faultOffset - sent)] ^= 1;
                 }
-                out.write(piece, 0, count);
+                out.write(buffer, 0, count);
                 relayed.addAndGet(count);
             }
             return null;

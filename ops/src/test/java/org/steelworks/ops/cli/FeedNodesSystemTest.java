@@ -35,7 +35,7 @@ class FeedNodesSystemTest {
     private Path dir;
 
     @Test
-    void aRunGoesOnFromAnotherDataNodeWhenTheOneThatFeedsItIsKilled() throws Exception {
+    void shouldFailOverWhenTheFeedNodeIsKilled() throws Exception {
         Path work = Files.createDirectories(dir.resolve("work"));
         Path recipe = TinyRun.writeMixture(work, TinyRun.ENDLESS);
         Files.writeString(
@@ -45,7 +45,7 @@ class FeedNodesSystemTest {
                         .replace("{min: 1, max: 1}", "{min: 2, max: 2}"));
         TinyRun.writeMore(work, "added", 13);
         List<String> folders = List.of("shards", "more", "added");
-        spread(work, folders);
+        distributeShards(work, folders);
         Path run;
         try (NodeProcesses cluster = new NodeProcesses(dir.resolve("cluster"))) {
             cluster.start(NodeProcesses.CONTROL, "control, gpu", "  worker.slots = 2");
@@ -75,22 +75,22 @@ class FeedNodesSystemTest {
             assertThat(cluster.steel("stop", id).exitCode()).isZero();
             awaitEnd(cluster, id, "stopped");
             assertThat(killed).hasSize(2);
-            assertThat(killed).doesNotContain(feeding(run));
+            assertThat(killed).doesNotContain(currentFeedNode(run));
             // one event at the start and one per kill, plus one whenever a slow node is mistaken for a dead one
-            assertThat(feeds(run))
+            assertThat(feedReasons(run))
                     .as(cluster.logs())
                     .hasSizeGreaterThanOrEqualTo(3)
                     .allMatch(reason -> reason.matches(
                             "(data-\\d (does not answer|left the cluster|has not opened the added shards yet); )?training data comes"
                                     + " from data-\\d.*"));
         }
-        gather(work, folders);
+        restoreShards(work, folders);
         assertSameAsUndisturbed(recipe, run, (int) new TrainedRun(run).steps());
     }
 
     @Test
     @Tag("long")
-    void aRunInTheOriginalsOrderIsFedAndValidatedFromTheOtherDataNodes() throws Exception {
+    void shouldFailOverTrainingAndValidationDataInSteelLlmOrder() throws Exception {
         Path work = Files.createDirectories(dir.resolve("work"));
         Path recipe = TinyRun.writeMixture(work, STEPS);
         Files.writeString(
@@ -100,7 +100,7 @@ class FeedNodesSystemTest {
                         .replace("order: sequential", "order: original\n  validation: [{path: more}]")
                         .replace("precision: fp32", "precision: fp32\n  validate_every: 50\n  validate_batches: 3"));
         List<String> folders = List.of("shards", "more");
-        spread(work, folders);
+        distributeShards(work, folders);
         Path run;
         try (NodeProcesses cluster = new NodeProcesses(dir.resolve("cluster"))) {
             cluster.start(NodeProcesses.CONTROL, "control, gpu", "  worker.slots = 1");
@@ -114,14 +114,14 @@ class FeedNodesSystemTest {
             awaitStep(cluster, id, job(cluster, id).path("step").asLong() + 60);
             killed.add(killFeed(cluster, run));
             awaitEnd(cluster, id, "succeeded");
-            assertThat(killed).hasSize(2).doesNotContain(feeding(run));
+            assertThat(killed).hasSize(2).doesNotContain(currentFeedNode(run));
         }
-        gather(work, folders);
-        Path calm = assertSameAsUndisturbed(recipe, run, STEPS);
-        assertThat(validated(run)).hasSize(1 + STEPS / 50).isEqualTo(validated(calm));
+        restoreShards(work, folders);
+        Path referenceDir = assertSameAsUndisturbed(recipe, run, STEPS);
+        assertThat(validationLosses(run)).hasSize(1 + STEPS / 50).isEqualTo(validationLosses(referenceDir));
     }
 
-    private static List<String> validated(Path run) throws IOException {
+    private static List<String> validationLosses(Path run) throws IOException {
         List<String> losses = new ArrayList<>();
         for (String line : Files.readAllLines(run.resolve("metrics.jsonl"))) {
             JsonNode step = JSON.readTree(line);
@@ -135,7 +135,7 @@ class FeedNodesSystemTest {
     }
 
     /** Copies the folders to each data node, and moves the originals away from the recipe's paths. */
-    private void spread(Path work, List<String> folders) throws IOException {
+    private void distributeShards(Path work, List<String> folders) throws IOException {
         for (String folder : folders) {
             for (String node : NODES) {
                 copy(work.resolve(folder), dir.resolve(node).resolve(folder));
@@ -144,7 +144,7 @@ class FeedNodesSystemTest {
         }
     }
 
-    private void gather(Path work, List<String> folders) throws IOException {
+    private void restoreShards(Path work, List<String> folders) throws IOException {
         for (String folder : folders) {
             move(dir.resolve("aside").resolve(folder), work.resolve(folder));
         }
@@ -157,7 +157,7 @@ class FeedNodesSystemTest {
         }
         await().atMost(WAIT).until(() -> {
             cluster.requireAlive();
-            return cluster.up() == 1 + NODES.size();
+            return cluster.countUpMembers() == 1 + NODES.size();
         });
     }
 
@@ -169,12 +169,12 @@ class FeedNodesSystemTest {
 
     /** Compares the run with a local run that has the same data schedule. Returns the local run's folder. */
     private Path assertSameAsUndisturbed(Path recipe, Path run, int steps) throws IOException {
-        Path calm = Files.createDirectories(dir.resolve("calm"));
+        Path referenceDir = Files.createDirectories(dir.resolve("calm"));
         if (Files.exists(run.resolve("data.json"))) {
-            Files.copy(run.resolve("data.json"), calm.resolve("data.json"));
+            Files.copy(run.resolve("data.json"), referenceDir.resolve("data.json"));
         }
-        new TrainedRun(run).assertSameAs(TrainedRun.calm(recipe, calm, steps), steps);
-        return calm;
+        new TrainedRun(run).assertSameAs(TrainedRun.reference(recipe, referenceDir, steps), steps);
+        return referenceDir;
     }
 
     private static String submit(NodeProcesses cluster, Path recipe) {
@@ -201,7 +201,7 @@ class FeedNodesSystemTest {
 
     private static void awaitFeed(NodeProcesses cluster, String id, Path run, Set<String> killed) throws IOException {
         try {
-            await().atMost(WAIT).until(() -> !killed.contains(feeding(run)));
+            await().atMost(WAIT).until(() -> !killed.contains(currentFeedNode(run)));
         } catch (ConditionTimeoutException e) {
             throw new AssertionError(job(cluster, id) + "\n" + cluster.logs(), e);
         }
@@ -209,26 +209,26 @@ class FeedNodesSystemTest {
 
     /** Kills the node that feeds the run. */
     private static String killFeed(NodeProcesses cluster, Path run) throws Exception {
-        String node = feeding(run);
+        String node = currentFeedNode(run);
         cluster.kill(node);
         return node;
     }
 
     /** Returns the data node named by the latest feed event. */
-    private static String feeding(Path run) throws IOException {
-        List<String> feeds = feeds(run);
-        return feeds.get(feeds.size() - 1).replaceAll(".*training data comes from (data-\\d).*", "$1");
+    private static String currentFeedNode(Path run) throws IOException {
+        List<String> feedReasons = feedReasons(run);
+        return feedReasons.get(feedReasons.size() - 1).replaceAll(".*training data comes from (data-\\d).*", "$1");
     }
 
-    private static List<String> feeds(Path run) throws IOException {
-        List<String> said = new ArrayList<>();
+    private static List<String> feedReasons(Path run) throws IOException {
+        List<String> reasons = new ArrayList<>();
         for (String line : Files.readAllLines(run.resolve("events.jsonl"))) {
             JsonNode event = JSON.readTree(line);
             if (event.path("type").asText().equals("feed")) {
-                said.add(event.path("reason").asText());
+                reasons.add(event.path("reason").asText());
             }
         }
-        return said;
+        return reasons;
     }
 
     private static void copy(Path from, Path to) throws IOException {

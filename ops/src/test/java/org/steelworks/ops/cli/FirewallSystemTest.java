@@ -32,19 +32,19 @@ class FirewallSystemTest {
             Files.writeString(recipe, Files.readString(recipe).replace("max: 1", "max: 2"));
             TrainedRun run = lab.submit(recipe);
 
-            String why = "nothing arrives at UDP port 7711 of 10.77.0.2 from 10.77.0.1";
+            String reason = "nothing arrives at UDP port 7711 of 10.77.0.2 from 10.77.0.1";
             await("the status says why")
                     .atMost(LabRun.DEADLINE)
                     .pollInterval(Duration.ofSeconds(1))
-                    .until(() -> lab.steel("status").out().contains(why));
-            assertThat(run.dir().resolve("events.jsonl")).content().contains(why);
+                    .until(() -> lab.steel("status").out().contains(reason));
+            assertThat(run.dir().resolve("events.jsonl")).content().contains(reason);
             long before = run.steps();
             await("the run goes on").atMost(LabRun.DEADLINE).until(() -> run.steps() > before + 100);
         }
     }
 
     @Test
-    void shouldTrainOverUdpWhereTcpIsDroppedAndSaySo() throws Exception {
+    void shouldFallBackToUdpAndReportItIfTcpIsBlocked() throws Exception {
         try (LabRun lab = new LabRun(dir.resolve("lab"))) {
             lab.lab().add();
             lab.lab().lab().block(lab.lab().add(), "tcp", 7710, 7711);
@@ -52,14 +52,14 @@ class FirewallSystemTest {
             TrainedRun run = lab.submit(recipe);
             Path events = run.dir().resolve("events.jsonl");
 
-            String why = "TCP port 7711 of 10.77.0.2 cannot be used from 10.77.0.1 (no answer within 3 s)";
+            String reason = "TCP port 7711 of 10.77.0.2 cannot be used from 10.77.0.1 (no answer within 3 s)";
             await("an event says why")
                     .atMost(LabRun.DEADLINE)
                     .until(() ->
-                            Files.exists(events) && Files.readString(events).contains(why));
-            new WatchedRun(List.of(run)).calmWith(2);
+                            Files.exists(events) && Files.readString(events).contains(reason));
+            new WatchedRun(List.of(run)).awaitSteadyTraining(2);
 
-            assertThat(events).content().containsOnlyOnce(why);
+            assertThat(events).content().containsOnlyOnce(reason);
             lab.stopAndCompare(List.of(run), recipe, dir.resolve("calm"));
         }
     }

@@ -49,7 +49,7 @@ class ForkChangesSystemTest {
     }
 
     @Test
-    void aForkOfAForkIsProvenWithoutItsAncestors() throws IOException {
+    void aForkOfAForkVerifiesWithoutItsAncestors() throws IOException {
         Path first = folder.resolve("first");
         Path second = folder.resolve("second");
         Steel.ok(
@@ -67,7 +67,7 @@ class ForkChangesSystemTest {
                 "data.train.1.weight=0",
                 "--skip",
                 "10,11,13");
-        String between = Steel.hash(first + "@8");
+        String hashAtStep8 = Steel.hash(first + "@8");
 
         Steel.ok("fork", first, "--at", 9, "--dir", second, "--cooldown", 4);
 
@@ -90,7 +90,7 @@ class ForkChangesSystemTest {
         assertThat(folder.resolve("chart.svg")).content().contains("series-1", first.toString());
         Disk.delete(first);
         assertThat(Steel.ok("ledger", "verify", second)).contains("steps 1 to 13 repeat the ledger");
-        assertThat(Steel.hash(second + "@8")).isEqualTo(between);
+        assertThat(Steel.hash(second + "@8")).isEqualTo(hashAtStep8);
         Steel.ok("export", second, "--out", folder.resolve("exported"));
         assertThat(folder.resolve("exported/README.md"))
                 .content()
@@ -108,7 +108,7 @@ class ForkChangesSystemTest {
         Path fork = folder.resolve("staged");
         Steel.ok("fork", parent, "--at", 4, "--dir", faster, "--workers", 1, "--set", "train.optimizer.lr=4e-3");
         Disk.delete(faster.resolve("checkpoints/step-00000004"));
-        String alone = Steel.hash(faster + "@7");
+        String localReplayHash = Steel.hash(faster + "@7");
         List<String> lines = Files.readAllLines(faster.resolve("ledger.jsonl"));
         String seventh = lines.get(7);
         String forged = seventh.replaceFirst("[0-9a-f]{32}", "0".repeat(32));
@@ -126,12 +126,12 @@ class ForkChangesSystemTest {
                 .findFirst()
                 .orElseThrow());
         assertThat(resumed.path("step").asInt()).isIn(4, 6);
-        assertThat(Steel.hash(fork.resolve("checkpoints/step-00000007"))).isEqualTo(alone);
+        assertThat(Steel.hash(fork.resolve("checkpoints/step-00000007"))).isEqualTo(localReplayHash);
         assertThat(Steel.ok("ledger", "verify", fork)).contains("steps 1 to 9 repeat the ledger");
     }
 
-    private static void replace(Path file, String text, String with) throws IOException {
-        Files.writeString(file, Files.readString(file).replace(text, with));
+    private static void replace(Path file, String text, String replacement) throws IOException {
+        Files.writeString(file, Files.readString(file).replace(text, replacement));
     }
 
     @Tag("long")
@@ -144,7 +144,7 @@ class ForkChangesSystemTest {
     }
 
     @Test
-    void theStartIsAStepToo() {
+    void shouldForkAtStepZero() {
         Path fork = folder.resolve("from-start");
 
         Steel.ok("fork", parent, "--at", 0, "--dir", fork, "--set", "train.steps=5");

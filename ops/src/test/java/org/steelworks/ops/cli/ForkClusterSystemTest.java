@@ -30,7 +30,7 @@ class ForkClusterSystemTest {
         try (NodeProcesses cluster = new NodeProcesses(folder.resolve("nodes"))) {
             cluster.start(NodeProcesses.CONTROL);
             cluster.start("worker", "gpu", "worker.slots = 1");
-            await().atMost(WAIT).until(() -> cluster.up() == 2);
+            await().atMost(WAIT).until(() -> cluster.countUpMembers() == 2);
             Path parent = folder.resolve("parent");
             String job = cluster.ok(
                     "submit",
@@ -55,7 +55,7 @@ class ForkClusterSystemTest {
             for (String node : List.of("worker", NodeProcesses.CONTROL)) {
                 awaitNextCheckpoint(fork);
                 cluster.kill(node);
-                assertThat(saved(fork)).as("the replay was under way").isLessThan(390);
+                assertThat(newestCheckpointStep(fork)).as("the replay was under way").isLessThan(390);
                 if (node.equals("worker")) {
                     cluster.start(node, "gpu", "worker.slots = 1");
                 } else {
@@ -70,11 +70,11 @@ class ForkClusterSystemTest {
     }
 
     private static void awaitNextCheckpoint(Path run) throws IOException {
-        long before = saved(run);
-        await().atMost(WAIT).ignoreExceptionsInstanceOf(IOException.class).until(() -> saved(run) > before);
+        long before = newestCheckpointStep(run);
+        await().atMost(WAIT).ignoreExceptionsInstanceOf(IOException.class).until(() -> newestCheckpointStep(run) > before);
     }
 
-    private static long saved(Path run) throws IOException {
+    private static long newestCheckpointStep(Path run) throws IOException {
         Path checkpoints = run.resolve("checkpoints");
         return Files.isDirectory(checkpoints) ? new CheckpointCatalog(new DirectoryStore(checkpoints)).newestStep() : 0;
     }

@@ -109,8 +109,8 @@ class ForkSystemTest {
         Steel.ok("fork", parent, "--at", FORK_STEP, "--dir", fork, "--workers", 2);
 
         assertThat(Steel.contents(parent)).isEqualTo(before);
-        for (String gone : List.of("parent", "model", "rows.jsonl")) {
-            Disk.delete(folder.resolve(gone));
+        for (String name : List.of("parent", "model", "rows.jsonl")) {
+            Disk.delete(folder.resolve(name));
         }
         assertThat(Steel.hash(fork)).isEqualTo(hash);
         assertThat(Steel.hash(fork + "@" + FORK_STEP)).isEqualTo(replayed).isNotEqualTo(hash);
@@ -128,7 +128,7 @@ class ForkSystemTest {
     }
 
     @Test
-    void recipesNameAStepLikeItsExport() throws Exception {
+    void aStepReferenceInARecipeMatchesItsExport() throws Exception {
         Path parent = folder.resolve("parent");
         Path recipe = recipe("dpo", false, 7);
         Steel.ok("train", recipe, "--dir", parent, "--workers", 1);
@@ -164,10 +164,10 @@ class ForkSystemTest {
                 "kind: eval\neval: {model: " + model + ", tasks: [bpb], data: text.txt}\n");
     }
 
-    private static Object[] submit(LocalNode node, Path recipe, Path dir, Object... more) {
+    private static Object[] submit(LocalNode node, Path recipe, Path dir, Object... extraArguments) {
         Stream<Object> command = Stream.of(
                 "submit", recipe, "--dir", dir, "--follow", "--cluster", node.url(), "--token-file", node.tokenFile());
-        return Stream.concat(command, Stream.of(more)).toArray();
+        return Stream.concat(command, Stream.of(extraArguments)).toArray();
     }
 
     private void assertStopsDuringTheReplay(Path recipe) throws IOException {
@@ -186,7 +186,7 @@ class ForkSystemTest {
                     false,
                     false);
 
-            kit.spawn(EvalJob.launch(request, news -> {}, Clock.systemUTC())).tell(new RunCommand.Stop());
+            kit.spawn(EvalJob.launch(request, update -> {}, Clock.systemUTC())).tell(new RunCommand.Stop());
 
             scheduler.expectMessage(Duration.ofMinutes(2), new RunUpdate.Stopped(0));
             assertThat(request.dir().resolve("evaluation.yaml")).doesNotExist();
@@ -240,7 +240,7 @@ class ForkSystemTest {
     @Tag("long")
     @ParameterizedTest
     @CsvSource({"pretrain, false, 400", "pretrain, true, 400", "sft, true, 300", "dpo, true, 200", "grpo, true, 80"})
-    void killsDoNotChangeIt(String kind, boolean lora, int steps) throws Exception {
+    void killsDoNotChangeAFork(String kind, boolean lora, int steps) throws Exception {
         Path parent = folder.resolve("parent");
         TrainedRun fork = new TrainedRun(folder.resolve("fork"));
         Steel.ok("train", recipe(kind, lora, steps), "--dir", parent, "--workers", 1);
@@ -252,7 +252,7 @@ class ForkSystemTest {
         try {
             await(() -> fork.steps() >= steps / 5);
             training.children()
-                    .filter(WorkerProcesses::isOne)
+                    .filter(WorkerProcesses::isWorker)
                     .findFirst()
                     .orElseThrow()
                     .destroyForcibly();
@@ -276,9 +276,9 @@ class ForkSystemTest {
                 Stream.concat(command.stream(), Stream.of(workers)).toList());
     }
 
-    private static void killAt(Process node, Callable<Boolean> moment) throws InterruptedException {
+    private static void killAt(Process node, Callable<Boolean> condition) throws InterruptedException {
         try {
-            await(moment);
+            await(condition);
         } finally {
             SteelProcess.kill(node);
         }

@@ -10,23 +10,23 @@ import java.util.concurrent.ThreadLocalRandom;
  * or bind to port 0 can take one in the meantime.
  */
 final class FreePort {
-    private static final int LOWEST = 20_000;
-    private static final int BEYOND = 32_000;
-    private static final int TRIES = 100;
+    private static final int MIN_PORT = 20_000;
+    private static final int MAX_PORT_EXCLUSIVE = 32_000;
+    private static final int MAX_ATTEMPTS = 100;
 
     private FreePort() {}
 
     /** Returns a port that is currently unused. */
     static int find() throws IOException {
-        IOException last = null;
-        for (int i = 0; i < TRIES; i++) {
-            int port = ThreadLocalRandom.current().nextInt(LOWEST, BEYOND);
+        IOException lastFailure = null;
+        for (int i = 0; i < MAX_ATTEMPTS; i++) {
+            int port = ThreadLocalRandom.current().nextInt(MIN_PORT, MAX_PORT_EXCLUSIVE);
             try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (IOException e) {
-                last = e;
+                lastFailure = e;
             }
         }
-        throw last;
+        throw lastFailure;
     }
 }

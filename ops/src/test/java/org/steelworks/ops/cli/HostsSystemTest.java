@@ -52,7 +52,7 @@ class HostsSystemTest {
     }
 
     @AfterEach
-    void end() throws IOException {
+    void tearDown() throws IOException {
         steel("stop", inventory);
         machine.close();
     }
@@ -62,14 +62,14 @@ class HostsSystemTest {
         assertThat(process.waitFor()).isZero();
     }
 
-    private Path release(String version, String missing, int lives) throws Exception {
-        return release(version, missing, lives, "exit 2");
+    private Path release(String version, String missing, int lifetimeSeconds) throws Exception {
+        return release(version, missing, lifetimeSeconds, "exit 2");
     }
 
     /** @param ready the script for {@code steel hosts ready}; releases without that command exit with code 2 */
-    private Path release(String version, String missing, int lives, String ready) throws Exception {
+    private Path release(String version, String missing, int lifetimeSeconds, String ready) throws Exception {
         Path folder = Files.createDirectories(dir.resolve("steelworks-" + version));
-        Path program = Files.writeString(folder.resolve("steel"), PROGRAM.formatted(version, missing, lives, ready));
+        Path program = Files.writeString(folder.resolve("steel"), PROGRAM.formatted(version, missing, lifetimeSeconds, ready));
         assertThat(program.toFile().setExecutable(true)).isTrue();
         Path archive = dir.resolve("steelworks-" + version + ".tar.gz");
         run(
@@ -89,7 +89,7 @@ class HostsSystemTest {
     }
 
     @Test
-    void aReleaseThatDoesNotStayUpMakesRoomForTheOneBefore() throws Exception {
+    void shouldRollBackAReleaseThatDoesNotStayUp() throws Exception {
         assertThat(steel("check", inventory).out()).contains("node-1").contains("steel hosts upgrade makes it");
 
         CliRun first = steel("upgrade", inventory, "--archive", release("1.0", "good", 600, "echo joined"));
@@ -119,7 +119,7 @@ class HostsSystemTest {
     }
 
     @Test
-    void whatIsWrongInTheInventoryIsNamed() throws IOException {
+    void shouldExplainInventoryErrors() throws IOException {
         Path wrong = Files.writeString(dir.resolve("wrong.yaml"), "hosts:\n  a: {adress: b}\n");
 
         assertThat(steel("check", wrong).err())

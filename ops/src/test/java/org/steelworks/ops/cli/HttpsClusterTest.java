@@ -15,36 +15,36 @@ import org.steelworks.ops.node.wiring.NodeFile;
 /** Tests a control node's external HTTPS endpoint, bound to a second loopback address. */
 @Timeout(180)
 class HttpsClusterTest {
-    private static final String OUTSIDE = "127.0.0.2";
+    private static final String EXTERNAL_HOST = "127.0.0.2";
 
     @TempDir
     Path dir;
 
     private LocalNode start() throws Exception {
         Path certificates = dir.resolve("c");
-        CliRun made = CliRun.of(
-                "cert", "init", "--host", OUTSIDE, "--port", FreePort.find(), "--data-port", 0, "--dir", certificates);
-        assertThat(made.exitCode()).as(made.err()).isZero();
+        CliRun result = CliRun.of(
+                "cert", "init", "--host", EXTERNAL_HOST, "--port", FreePort.find(), "--data-port", 0, "--dir", certificates);
+        assertThat(result.exitCode()).as(result.err()).isZero();
         Path settings = JoinBundle.read(certificates.resolve("node-1.join")).unpack(dir.resolve("node"), 0, true);
         LocalNode.Options options = NodeFile.read(settings, LocalSettings.NONE).options();
         return LocalNode.start(new LocalNode.Options(options.dir(), 0, 1, 0, options.settings()));
     }
 
     @Test
-    void shouldAnswerThoseWhoTrustItsAuthority() throws Exception {
+    void shouldServeClientsThatTrustItsCa() throws Exception {
         try (LocalNode node = start()) {
-            String url = node.outsideUrl().orElseThrow();
+            String url = node.externalUrl().orElseThrow();
             Path authority = dir.resolve("node").resolve("ca.pem");
-            assertThat(url).startsWith("https://" + OUTSIDE + ":");
+            assertThat(url).startsWith("https://" + EXTERNAL_HOST + ":");
 
-            CliRun trusting =
+            CliRun withCa =
                     CliRun.of("status", "--cluster", url, "--ca", authority, "--token-file", node.tokenFile());
-            assertThat(trusting.exitCode()).as(trusting.err()).isZero();
-            assertThat(trusting.out()).contains("@" + OUTSIDE + ":");
+            assertThat(withCa.exitCode()).as(withCa.err()).isZero();
+            assertThat(withCa.out()).contains("@" + EXTERNAL_HOST + ":");
 
-            CliRun stranger = CliRun.of("status", "--cluster", url, "--token-file", node.tokenFile());
-            assertThat(stranger.exitCode()).isEqualTo(3);
-            assertThat(stranger.err()).contains("not signed by a trusted authority", "--ca FILE or STEEL_CA");
+            CliRun withoutCa = CliRun.of("status", "--cluster", url, "--token-file", node.tokenFile());
+            assertThat(withoutCa.exitCode()).isEqualTo(3);
+            assertThat(withoutCa.err()).contains("not signed by a trusted authority", "--ca FILE or STEEL_CA");
 
             assertThat(node.url()).startsWith("http://127.0.0.1:");
             assertThat(CliRun.of("jobs", "--cluster", node.url(), "--token-file", node.tokenFile())
@@ -54,13 +54,13 @@ class HttpsClusterTest {
     }
 
     @Test
-    void shouldSayWhatIsNoAuthority() throws Exception {
-        Path none = Files.writeString(dir.resolve("none.pem"), "none");
+    void shouldRejectAnInvalidCaFile() throws Exception {
+        Path invalidCa = Files.writeString(dir.resolve("none.pem"), "none");
         Path token = Files.writeString(dir.resolve("token"), "t");
 
-        CliRun run = CliRun.of("status", "--ca", none, "--token-file", token);
+        CliRun run = CliRun.of("status", "--ca", invalidCa, "--token-file", token);
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("--ca " + none + " cannot be read as a CA certificate");
+        assertThat(run.err()).contains("--ca " + invalidCa + " cannot be read as a CA certificate");
     }
 }

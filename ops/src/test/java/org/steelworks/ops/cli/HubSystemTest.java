@@ -27,7 +27,7 @@ import org.steelworks.ops.remote.hub.LocalHub;
 /** Hub names on the command line. Each command is a process, because the settings are environment variables. */
 @Timeout(600)
 class HubSystemTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @TempDir
     Path folder;
@@ -136,17 +136,17 @@ class HubSystemTest {
                   - {kind: eval, eval: {model: acme/tiny, tokenizer: acme/tiny, tasks: [gsm8k], data: gsm, few_shot: 0}}
                   - sft.yaml
                 """);
-        CountDownLatch go = new CountDownLatch(1);
+        CountDownLatch allowDownload = new CountDownLatch(1);
         server.fault = exchange -> {
             if (server.asksForWeights(exchange)) {
-                go.await();
+                allowDownload.await();
             }
             return false;
         };
         Path log = folder.resolve("up.log");
         Process node = launch("up --workers 1 --dir cluster --port 0 --no-save", log);
         try {
-            Awaitility.await().atMost(PATIENCE).until(() -> Files.readString(log)
+            Awaitility.await().atMost(TIMEOUT).until(() -> Files.readString(log)
                     .contains("Submit with"));
             String url = Files.readString(log).replaceFirst("(?s).*Cluster (http\\S+).*", "$1");
             Path token = folder.resolve("cluster/node/token");
@@ -154,12 +154,12 @@ class HubSystemTest {
                     .out();
             home = "client";
             steel(0, "submit both.yaml --cluster " + url + " --token-file " + token);
-            Awaitility.await().atMost(PATIENCE).until(job, said -> said.contains("downloading " + NAME));
-            go.countDown();
+            Awaitility.await().atMost(TIMEOUT).until(job, output -> output.contains("downloading " + NAME));
+            allowDownload.countDown();
             Awaitility.await()
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .pollInterval(Duration.ofSeconds(1))
-                    .until(job, said -> said.matches("(?s).*(succeeded|failed).*"));
+                    .until(job, output -> output.matches("(?s).*(succeeded|failed).*"));
             assertThat(job.call()).contains("succeeded");
             assertThat(server.downloads()).filteredOn(LocalHub.Seen::cdn).hasSize(1);
         } finally {

@@ -50,7 +50,7 @@ class KeptInputsTest {
     }
 
     /** A LoRA run with its rows, its recipe, a line in its ledger and a checkpoint. */
-    private Path begin(Path init, String name) throws IOException {
+    private Path createRun(Path init, String name) throws IOException {
         Path run = Files.createDirectories(folder.resolve(name));
         Recipe recipe = read(init, run);
         RunSpec.Training prepared = TuningRun.prepared(recipe.training(), run);
@@ -67,7 +67,7 @@ class KeptInputsTest {
         return run;
     }
 
-    private static Path start(Path run) {
+    private static Path initialWeights(Path run) {
         return run.resolve("start").resolve(WEIGHTS);
     }
 
@@ -87,8 +87,8 @@ class KeptInputsTest {
 
     @Test
     void runsShareOneCopyThatOverwritingTheOriginalDoesNotChange() throws IOException {
-        Path first = begin(base, "first");
-        Path second = begin(base, "second");
+        Path first = createRun(base, "first");
+        Path second = createRun(base, "second");
         assertThat(exportedBase(first, "before")).isEqualTo(base.toRealPath().toString());
         try (ModelImport original = ModelImport.open(base);
                 ModelImport copy = ModelImport.open(second.resolve("start"))) {
@@ -97,9 +97,9 @@ class KeptInputsTest {
 
         changeInPlace(base);
 
-        assertThat(Files.isSameFile(start(first), start(second))).isTrue();
-        assertThat(start(first)).hasSameBinaryContentAs(ORIGINAL);
-        assertThat(start(begin(base, "third"))).hasSameBinaryContentAs(base.resolve(WEIGHTS));
+        assertThat(Files.isSameFile(initialWeights(first), initialWeights(second))).isTrue();
+        assertThat(initialWeights(first)).hasSameBinaryContentAs(ORIGINAL);
+        assertThat(initialWeights(createRun(base, "third"))).hasSameBinaryContentAs(base.resolve(WEIGHTS));
         assertThat(exportedBase(first, "after"))
                 .isEqualTo(first.resolve("start").toRealPath().toString());
     }
@@ -107,8 +107,8 @@ class KeptInputsTest {
     @Test
     void anUploadedBaseIsLinkedAndOutlivesItsUpload() throws IOException {
         Path upload = TinyModel.write(UploadStore.folderOf(folder, "token").resolve("0".repeat(32)));
-        Path run = begin(upload, "run");
-        assertThat(Files.isSameFile(start(run), upload.resolve(WEIGHTS))).isTrue();
+        Path run = createRun(upload, "run");
+        assertThat(Files.isSameFile(initialWeights(run), upload.resolve(WEIGHTS))).isTrue();
 
         Disk.delete(upload);
 
@@ -117,7 +117,7 @@ class KeptInputsTest {
 
     @Test
     void aDeletedRelativePathIsNotTakenForAHubName() throws IOException {
-        Path run = Files.move(begin(base, "run"), folder.resolve("moved"));
+        Path run = Files.move(createRun(base, "run"), folder.resolve("moved"));
         Disk.delete(base);
 
         Recipe recipe = read("models/base", run);
@@ -128,7 +128,7 @@ class KeptInputsTest {
     }
 
     @Test
-    void anAttemptWithoutAStepDoesNotFixTheInputs() throws IOException {
+    void anAttemptWithoutAStepDoesNotPinTheInputs() throws IOException {
         Path run = Files.createDirectories(folder.resolve("run"));
         TuningRun.prepared(read(base, run).training(), run);
         Disk.delete(run.resolve(TuningRun.FOLDER));
@@ -137,13 +137,13 @@ class KeptInputsTest {
 
         TuningRun.prepared(read(base, run).training(), run);
 
-        assertThat(start(run)).hasSameBinaryContentAs(base.resolve(WEIGHTS));
+        assertThat(initialWeights(run)).hasSameBinaryContentAs(base.resolve(WEIGHTS));
         assertThat(run.resolve("tokenizer/vocab.json")).hasSameBinaryContentAs(base.resolve("vocab.json"));
     }
 
     @Test
     void aRunOfAnEarlierReleaseGetsACopyOfAnUnchangedOriginalOnly() throws IOException {
-        Path run = begin(base, "run");
+        Path run = createRun(base, "run");
         Path rows = run.resolve("examples/rows.json");
         Files.writeString(rows, Files.readString(rows).replace(run + "/start", base.toString()));
         Disk.delete(run.resolve("start"));
@@ -151,10 +151,10 @@ class KeptInputsTest {
 
         changeInPlace(base);
         TuningRun.prepared(read(base, run).training(), run);
-        assertThat(start(run)).doesNotExist();
+        assertThat(initialWeights(run)).doesNotExist();
 
         changeInPlace(base);
         TuningRun.prepared(read(base, run).training(), run);
-        assertThat(start(run)).hasSameBinaryContentAs(ORIGINAL);
+        assertThat(initialWeights(run)).hasSameBinaryContentAs(ORIGINAL);
     }
 }

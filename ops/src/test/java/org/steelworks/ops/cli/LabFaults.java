@@ -43,11 +43,11 @@ final class LabFaults {
     @Faults({1, 2, 3, 4, 5, 6, 7})
     void workerKilledInAnyPhase() throws IOException {
         for (int kill = 0; kill < Integer.getInteger("steel.faults.kills", 1); kill++) {
-            run.calmWith(3);
+            run.awaitSteadyTraining(3);
             run.mark();
-            run.lasts(0.3 * random.nextDouble());
+            run.awaitSecondsAfterMark(0.3 * random.nextDouble());
             signalWorkers("KILL", 1 + kill % 3);
-            run.nextStep();
+            run.awaitRecovery();
             assertThat(run.events()).doesNotContain("has no holder");
         }
     }
@@ -64,21 +64,21 @@ final class LabFaults {
 
     private void killWhileOneJoins(int joiner, int victim) throws IOException {
         signalWorkers("KILL", joiner);
-        run.event(" joins");
+        run.awaitEvent(" joins");
         signalWorkers("KILL", victim);
-        run.nextStep();
+        run.awaitRecovery();
     }
 
     @Faults({12, 70})
     void twoWorkersKilled() throws IOException {
         signalWorkers("KILL", 1, 2);
-        run.nextStep();
+        run.awaitRecovery();
     }
 
     @Faults(13)
     void allWorkersKilled() throws IOException {
         signalWorkers("KILL", 1, 2, 3);
-        run.nextStep();
+        run.awaitRecovery();
     }
 
     @Faults(14)
@@ -89,7 +89,7 @@ final class LabFaults {
         for (int machine : MACHINES) {
             restart(machine);
         }
-        run.nextStep();
+        run.awaitRecovery();
     }
 
     @Faults({14, 29})
@@ -99,35 +99,35 @@ final class LabFaults {
         }
         restart(2);
         restart(3);
-        run.nextStep();
-        long behind = run.step();
-        run.until("two more checkpoints", () -> run.step() > behind + 3 * DrillRun.CHECKPOINT_EVERY);
+        run.awaitRecovery();
+        long staleStep = run.step();
+        run.until("two more checkpoints", () -> run.step() > staleStep + 3 * DrillRun.CHECKPOINT_EVERY);
         lab.kill(2);
         lab.kill(3);
         run.mark();
         for (int machine : MACHINES) {
             restart(machine);
         }
-        run.nextStep();
+        run.awaitRecovery();
         Matcher base =
                 Pattern.compile("step (\\d+) is the newest valid checkpoint").matcher(run.events());
         assertThat(base.find()).isTrue();
-        assertThat(Long.parseLong(base.group(1))).isGreaterThan(behind);
+        assertThat(Long.parseLong(base.group(1))).isGreaterThan(staleStep);
     }
 
     @Faults(16)
     void nativeCrash() throws IOException {
         signalWorkers("SEGV", follower());
-        run.nextStep();
-        run.event("crash.log");
+        run.awaitRecovery();
+        run.awaitEvent("crash.log");
     }
 
     @Faults({18, 19, 20, 45})
     void workerHangs() throws IOException {
         for (int machine : MACHINES) {
-            run.calmWith(3);
+            run.awaitSteadyTraining(3);
             signalWorkers("STOP", machine);
-            run.nextStep();
+            run.awaitRecovery();
             assertThat(run.events().lines().filter(line -> line.contains("\"expelled\"")))
                     .as("who was left out")
                     .isNotEmpty()
@@ -157,17 +157,17 @@ final class LabFaults {
     void coordinatorWithoutWorkerKilled() throws IOException {
         int leader = lab.leader();
         succeeds("drain", "machine-" + leader);
-        run.calmWith(2);
-        boolean feeds = run.isFedBy("machine-" + leader);
+        run.awaitSteadyTraining(2);
+        boolean leaderHostsFeed = run.isFedBy("machine-" + leader);
         run.mark();
         lab.kill(leader);
         run.time("status", () -> commands.steel("status").exitCode() == 0);
         run.time("job", () -> commands.steel("job", job).exitCode() == 0);
         run.time("a repeated submit", () -> commands.submitAgain().out().strip().equals(job));
-        run.calmWith(2);
+        run.awaitSteadyTraining(2);
         // a successor starts 7 s after the node is removed, so losing the feed with the node stalls training at least
         // that long
-        assertThat(run.noteLongestStep()).isLessThan(feeds ? 60 : 7);
+        assertThat(run.noteLongestStep()).isLessThan(leaderHostsFeed ? 60 : 7);
         assertThat(run.events()).doesNotContain("has no holder");
         restart(leader);
         succeeds("drain", "machine-" + leader, "--undo");
@@ -177,22 +177,22 @@ final class LabFaults {
     void coordinatorKilledInAGenerationChange() throws IOException {
         int leader = lab.leader();
         signalWorkers("KILL", leader);
-        run.event("\"stopping\"");
+        run.awaitEvent("\"stopping\"");
         lab.kill(leader);
         run.mark();
-        run.nextStep();
+        run.awaitRecovery();
         restart(leader);
     }
 
     @Faults(27)
     void coordinatorAndItsSuccessorKilled() throws IOException {
         for (int turn = 0; turn < 2; turn++) {
-            run.calmWith(3);
+            run.awaitSteadyTraining(3);
             int leader = lab.leader();
             run.mark();
             lab.kill(leader);
             restart(leader);
-            run.nextStep();
+            run.awaitRecovery();
         }
     }
 
@@ -200,8 +200,8 @@ final class LabFaults {
     void coordinatorStandsStillForAMinute() throws IOException {
         List<ProcessHandle> node = List.of(lab.node(lab.leader()));
         Signals.send("STOP", node);
-        run.nextStep();
-        run.lasts(60);
+        run.awaitRecovery();
+        run.awaitSecondsAfterMark(60);
         Signals.send("CONT", node);
     }
 
@@ -212,17 +212,17 @@ final class LabFaults {
         lab.node(machine).destroyForcibly();
         run.until("its workers end with it", () -> lab.workers(machine).stream().noneMatch(workers::contains));
         restart(machine);
-        run.nextStep();
+        run.awaitRecovery();
     }
 
     @Faults({32, 33})
     void rollingRestart() throws IOException {
         int leader = lab.leader();
         for (int machine : List.of(leader % 3 + 1, (leader + 1) % 3 + 1, leader)) {
-            run.calmWith(3);
+            run.awaitSteadyTraining(3);
             run.mark();
             lab.node(machine).destroy();
-            run.nextStep();
+            run.awaitRecovery();
             restart(machine);
         }
     }
@@ -233,8 +233,8 @@ final class LabFaults {
         if (lab.leader() == 1) {
             lab.node(1).destroy();
             restart(1);
-            run.nextStep();
-            run.calmWith(3);
+            run.awaitRecovery();
+            run.awaitSteadyTraining(3);
             run.mark();
         }
         cutFor(1, 40);
@@ -247,16 +247,16 @@ final class LabFaults {
 
     private void cutFor(int machine, int seconds) throws IOException {
         lab.cut(machine);
-        run.nextStep();
-        run.lasts(seconds);
+        run.awaitRecovery();
+        run.awaitSecondsAfterMark(seconds);
         lab.heal(machine);
     }
 
     @Faults(37)
     void oneWayLoss() throws IOException {
         int leader = lab.leader();
-        lab.lab().deafen(leader % 3 + 1, (leader + 1) % 3 + 1);
-        run.nextStep();
+        lab.lab().blockFrom(leader % 3 + 1, (leader + 1) % 3 + 1);
+        run.awaitRecovery();
         lab.heal(leader % 3 + 1);
     }
 
@@ -264,11 +264,11 @@ final class LabFaults {
     void everyMachineAlone() throws IOException {
         lab.cut(1);
         lab.cut(2);
-        run.lasts(25);
+        run.awaitSecondsAfterMark(25);
         lab.heal(1);
         lab.heal(2);
         run.mark();
-        run.nextStep();
+        run.awaitRecovery();
     }
 
     @Faults(39)
@@ -276,17 +276,17 @@ final class LabFaults {
         int machine = follower();
         for (int second = 0; second < 24; second += 4) {
             lab.cut(machine);
-            run.lasts(second + 2);
+            run.awaitSecondsAfterMark(second + 2);
             lab.heal(machine);
-            run.lasts(second + 4);
+            run.awaitSecondsAfterMark(second + 4);
         }
     }
 
     @Faults(40)
     void linkOfOneMegabit() throws IOException {
         int machine = follower();
-        lab.slow(machine, LinkRate.of("1Mbit"));
-        run.lasts(30);
+        lab.throttle(machine, LinkRate.of("1Mbit"));
+        run.awaitSecondsAfterMark(30);
         run.noteLongestStep();
         lab.heal(machine);
     }
@@ -295,7 +295,7 @@ final class LabFaults {
     void dataPortsCut() throws IOException {
         int machine = follower();
         lab.cutData(machine);
-        run.nextStep();
+        run.awaitRecovery();
         lab.heal(machine);
     }
 
@@ -306,20 +306,20 @@ final class LabFaults {
                 () -> CliRun.of("drill", "fill", folder, "--yes", folder, "--for", "10s"));
         run.until("the drill ends", drill::isDone);
         assertThat(drill.get().exitCode()).as(drill.get().err()).isZero();
-        run.event("checkpoint_failed");
+        run.awaitEvent("checkpoint_failed");
         run.mark();
-        run.event("checkpoint published");
+        run.awaitEvent("checkpoint published");
     }
 
     @Faults({50, 51})
     void newestCheckpointDamagedAndAllWorkersKilled() throws IOException {
-        run.event("checkpoint published");
+        run.awaitEvent("checkpoint published");
         signalWorkers("KILL", 1, 2, 3);
         Path newest = last(copies.get(lab.leader() - 1).dir().resolve("checkpoints"), "step-\\d+");
         Path file = last(newest, ".*\\.safetensors");
         byte[] bytes = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
-        run.nextStep();
+        run.awaitRecovery();
         assertThat(run.events())
                 .contains("skipped step")
                 .contains(file.getFileName().toString());
@@ -328,11 +328,11 @@ final class LabFaults {
     @Faults(55)
     void databaseAwayForAMinute() throws Exception {
         commands.database().stop();
-        run.lasts(30);
+        run.awaitSecondsAfterMark(30);
         CompletableFuture<CliRun> change =
                 CompletableFuture.supplyAsync(() -> commands.steel("scale", job, "--workers", 1));
         long before = run.step();
-        run.lasts(60);
+        run.awaitSecondsAfterMark(60);
         assertThat(run.step()).isGreaterThan(before);
         assertThat(change.get().err()).contains("STEEL-2006");
         commands.database().serve();
@@ -343,8 +343,8 @@ final class LabFaults {
         for (int workers : List.of(1, 3, 2, 3)) {
             run.mark();
             succeeds("scale", job, "--workers", workers);
-            run.nextStep();
-            run.calmWith(workers);
+            run.awaitRecovery();
+            run.awaitSteadyTraining(workers);
         }
     }
 
@@ -370,8 +370,8 @@ final class LabFaults {
     }
 
     private static Path last(Path folder, String name) throws IOException {
-        try (Stream<Path> all = Files.list(folder)) {
-            return all.filter(one -> one.getFileName().toString().matches(name))
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.filter(file -> file.getFileName().toString().matches(name))
                     .max(Path::compareTo)
                     .orElseThrow();
         }

@@ -19,10 +19,10 @@ final class LabRun implements AutoCloseable {
     /** The model's hidden size. Without the C2 compiler, a wider model spends its step time encrypting gradients. */
     static final int WIDTH = 32;
 
-    static final List<String> SMALL = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");
+    static final List<String> SMALL_JVM_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");
 
     private final LabCluster lab;
-    private final int controls;
+    private final int controlNodeCount;
     private final List<Integer> ports = new ArrayList<>();
     private PostgresServer database;
     private Path submitted;
@@ -36,24 +36,24 @@ final class LabRun implements AutoCloseable {
         this(dir, 1, 1, flags);
     }
 
-    private LabRun(Path dir, int controls, int workers, String... flags) throws IOException {
-        List<String> all = new ArrayList<>(SMALL);
+    private LabRun(Path dir, int controlNodeCount, int workers, String... flags) throws IOException {
+        List<String> all = new ArrayList<>(SMALL_JVM_FLAGS);
         all.addAll(List.of(flags));
         this.lab = new LabCluster(dir, SteelProcess.builder(all, List.of()).command(), workers);
-        this.controls = controls;
+        this.controlNodeCount = controlNodeCount;
     }
 
     /**
      * Creates a lab whose first three machines are control nodes that share a job database. Each machine has its own
      * disk and the given number of workers.
      */
-    static LabRun shared(Path dir, int workers, String... flags) throws IOException, InterruptedException {
+    static LabRun withSharedDatabase(Path dir, int workers, String... flags) throws IOException, InterruptedException {
         LabRun run = new LabRun(dir, 3, workers, flags);
         try {
             run.database =
                     PostgresServer.start(run.lab.lab().bridge(), run.lab.lab().atBridge());
             String url = run.database.url().replace("jdbc:postgresql://", "postgresql://steel@");
-            run.lab.share(JobStorage.of(url, "", run.jobs(), true), run.controls);
+            run.lab.share(JobStorage.of(url, "", run.jobs(), true), run.controlNodeCount);
             return run;
         } catch (IOException | InterruptedException | RuntimeException e) {
             run.close();
@@ -62,7 +62,7 @@ final class LabRun implements AutoCloseable {
     }
 
     private Path jobs() {
-        return lab.lab().own().resolve("jobs");
+        return lab.lab().localFolder().resolve("jobs");
     }
 
     LabCluster lab() {
@@ -93,19 +93,19 @@ final class LabRun implements AutoCloseable {
 
     /** Writes the drill recipe for machines that are already running. */
     Path drillRun() throws IOException {
-        for (int machine = 2; machine <= controls; machine++) {
+        for (int machine = 2; machine <= controlNodeCount; machine++) {
             DrillRun.write(lab.folder(machine).resolve("drill"), WIDTH);
         }
         Path first = DrillRun.write(lab.folder(1).resolve("drill"), WIDTH);
-        return controls == 1 ? first : DrillRun.write(lab.lab().own().resolve("drill"), WIDTH);
+        return controlNodeCount == 1 ? first : DrillRun.write(lab.lab().localFolder().resolve("drill"), WIDTH);
     }
 
     /**
      * Submits a recipe that the control nodes can read, once they respond. Returns each control node's copy of the run.
      */
     List<TrainedRun> submitted(Path recipe) throws IOException {
-        await("the first machine serves").atMost(DEADLINE).until(lab::serves);
-        for (int machine = 1; machine <= controls; machine++) {
+        await("the first machine serves").atMost(DEADLINE).until(lab::isServing);
+        for (int machine = 1; machine <= controlNodeCount; machine++) {
             ports.add(FreePort.find());
             lab.serve(machine, ports.get(machine - 1));
         }
@@ -117,8 +117,8 @@ final class LabRun implements AutoCloseable {
         });
         String job = answer[0].out().strip();
         List<TrainedRun> runs = new ArrayList<>();
-        for (int machine = 1; machine <= controls; machine++) {
-            Path jobs = controls == 1
+        for (int machine = 1; machine <= controlNodeCount; machine++) {
+            Path jobs = controlNodeCount == 1
                     ? lab.state().resolve("jobs")
                     : lab.folder(machine).resolve("jobs");
             runs.add(new TrainedRun(jobs.resolve(job)));
@@ -139,7 +139,7 @@ final class LabRun implements AutoCloseable {
     /**
      * Stops the run, and checks that every copy is bit-identical to a fault-free single-worker run of the same length.
      */
-    void stopAndCompare(List<TrainedRun> copies, Path recipe, Path calm) throws IOException {
+    void stopAndCompare(List<TrainedRun> copies, Path recipe, Path referenceDir) throws IOException {
         for (TrainedRun copy : copies) {
             await("the run ends with a checkpoint, and is copied")
                     .atMost(DEADLINE)
@@ -154,10 +154,10 @@ final class LabRun implements AutoCloseable {
             last = Math.max(last, (int) copy.steps());
         }
         int steps = last;
-        TrainedRun undisturbed = TrainedRun.calm(recipe, calm, steps);
+        TrainedRun reference = TrainedRun.reference(recipe, referenceDir, steps);
         for (TrainedRun copy : copies) {
             await("its last lines are copied").atMost(DEADLINE).until(() -> copy.steps() == steps);
-            copy.assertSameAs(undisturbed, steps);
+            copy.assertSameAs(reference, steps);
         }
     }
 

@@ -34,7 +34,7 @@ class LargeEmbeddingSystemTest {
     private static final int VOCABULARY = 525_000;
     private static final int WIDTH = 1024;
     private static final int SEQUENCE = 8;
-    private static final float RATE = 1e-4f;
+    private static final float LEARNING_RATE = 1e-4f;
     /** Rows at both ends of each of the three blocks. */
     private static final int[] ROWS = {0, 262_142, 262_143, 524_285, 524_286, VOCABULARY - 1};
 
@@ -67,13 +67,13 @@ class LargeEmbeddingSystemTest {
             for (int row : ROWS) {
                 ByteBuffer values = ByteBuffer.allocate(WIDTH * Float.BYTES);
                 export.read(embedding, (long) row * WIDTH, values);
-                float moved = 0;
+                float maxChange = 0;
                 for (int i = 0; i < WIDTH; i++) {
-                    moved = Math.max(
-                            moved, Math.abs(values.getFloat(i * Float.BYTES) - weight((long) row * WIDTH + i)));
+                    maxChange = Math.max(
+                            maxChange, Math.abs(values.getFloat(i * Float.BYTES) - weight((long) row * WIDTH + i)));
                 }
                 // the first step of AdamW moves a weight by the learning rate at most
-                assertThat(moved).as("row %d", row).isBetween(0.9f * RATE, 1.01f * RATE);
+                assertThat(maxChange).as("row %d", row).isBetween(0.9f * LEARNING_RATE, 1.01f * LEARNING_RATE);
             }
         }
         // With a tied head and all-zero layers, the most likely next token is the input token.

@@ -74,7 +74,7 @@ class LauncherTest {
     }
 
     @Test
-    void shouldCountCoresWhateverTheKernelsThreads() throws Exception {
+    void shouldIgnoreOmpNumThreadsWhenCountingCores() throws Exception {
         assertThat(flags(64, "prepare")).contains("-Xmn2048m");
         environment.put("OMP_NUM_THREADS", "1");
         assertThat(flags(64, "pack")).contains("-XX:+UseParallelGC", "-Xmn512m");
@@ -89,7 +89,7 @@ class LauncherTest {
     }
 
     @Test
-    void shouldObeyTheLimitsOfACgroupAboveItsOwn() throws Exception {
+    void shouldObeyParentCgroupLimits() throws Exception {
         write("proc/self/cgroup", "0::/job/step\n");
         write("sys/fs/cgroup/job/step/memory.max", "max\n");
         write("sys/fs/cgroup/job/step/cpu.max", "max 100000\n");

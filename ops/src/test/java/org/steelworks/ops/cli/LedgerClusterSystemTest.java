@@ -35,7 +35,7 @@ class LedgerClusterSystemTest {
     Path folder;
 
     /** Returns the verifier processes. Reads /proc because Java truncates long command lines. */
-    private static Stream<ProcessHandle> verifying() {
+    private static Stream<ProcessHandle> verifierProcesses() {
         return ProcessHandle.current().descendants().filter(process -> {
             try {
                 return Files.readString(Path.of("/proc", Long.toString(process.pid()), "cmdline"))
@@ -51,7 +51,7 @@ class LedgerClusterSystemTest {
         try (NodeProcesses cluster = new NodeProcesses(folder.resolve("nodes"))) {
             cluster.start(NodeProcesses.CONTROL, "control, gpu", "  worker.slots = 2");
             Path recipe = TinyRun.write(folder, STEPS);
-            await().atMost(WAIT).until(() -> cluster.up() == 1);
+            await().atMost(WAIT).until(() -> cluster.countUpMembers() == 1);
             CliRun submitted =
                     cluster.steel("submit", recipe, "--set", "checkpoint.every_steps=25", "--set", "checkpoint.keep=4");
             assertThat(submitted.exitCode()).as(submitted.err()).isZero();
@@ -71,21 +71,21 @@ class LedgerClusterSystemTest {
                     .pollInterval(Duration.ofMillis(20))
                     .until(() ->
                             Files.exists(events) && Files.readString(events).contains("verifier_joined"));
-            verifying()
+            verifierProcesses()
                     .min(Comparator.comparing(
                             process -> process.info().startInstant().orElseThrow()))
                     .orElseThrow()
                     .destroyForcibly();
-            CliRun found = verify.get();
+            CliRun result = verify.get();
 
-            assertThat(found.exitCode()).as(found.err() + cluster.logs()).isEqualTo(1);
-            assertThat(found.err())
+            assertThat(result.exitCode()).as(result.err() + cluster.logs()).isEqualTo(1);
+            assertThat(result.err())
                     .contains(id + ": steps 76 to 100, computed from step 75: step " + ALTERED
                             + " does not repeat the ledger: gradient digest was ")
                     .contains("now " + digest);
             assertThat(events).content().contains("verifier_lost");
             assertThat(run.resolve("scoring-verify-0002")).doesNotExist();
-            assertThat(found.out().lines())
+            assertThat(result.out().lines())
                     .containsExactly(
                             "steps 1 to 25 repeat the ledger, computed from step 0",
                             "steps 26 to 50 repeat the ledger, computed from step 25",

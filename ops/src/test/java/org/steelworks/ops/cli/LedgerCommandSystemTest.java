@@ -49,15 +49,15 @@ class LedgerCommandSystemTest {
         CliRun late = verify("--from", 25);
         assertThat(late.exitCode()).as(late.err()).isZero();
         assertThat(late.out()).contains("steps 25 to 30 repeat the ledger, computed from step 20");
-        CliRun letGo = verify("--from", 15, "--to", 16);
-        assertThat(letGo.exitCode()).as(letGo.err()).isZero();
-        assertThat(letGo.err())
+        CliRun withoutCheckpoint = verify("--from", 15, "--to", 16);
+        assertThat(withoutCheckpoint.exitCode()).as(withoutCheckpoint.err()).isZero();
+        assertThat(withoutCheckpoint.err())
                 .contains("no usable checkpoint of step 14 or before")
                 .contains("step 1");
 
-        refusals();
-        differences();
-        otherFingerprint();
+        assertInvalidArgumentsRejected();
+        assertMismatchesReported();
+        assertFingerprintChangeReported();
     }
 
     @Test
@@ -82,7 +82,7 @@ class LedgerCommandSystemTest {
                 .contains("step 12 does not repeat the ledger");
     }
 
-    private void refusals() {
+    private void assertInvalidArgumentsRejected() {
         assertThat(verify("--from", 0).exitCode()).isEqualTo(2);
         assertThat(verify("--from", 9, "--to", 8).exitCode()).isEqualTo(2);
         CliRun beyond = verify("--to", 31);
@@ -97,7 +97,7 @@ class LedgerCommandSystemTest {
     }
 
     /** Corrupts the gradient digest of step 25 and the outcome of step 30, and checks that both are reported. */
-    private void differences() throws IOException {
+    private void assertMismatchesReported() throws IOException {
         Path ledger = run.resolve("ledger.jsonl");
         List<String> lines = new ArrayList<>(Files.readAllLines(ledger));
         String line = lines.get(24);
@@ -106,14 +106,14 @@ class LedgerCommandSystemTest {
         lines.set(24, line.replace(digest, altered));
         Files.write(ledger, lines);
 
-        CliRun found = verify("--from", 21);
-        assertThat(found.exitCode()).isEqualTo(1);
-        assertThat(found.err())
+        CliRun mismatch = verify("--from", 21);
+        assertThat(mismatch.exitCode()).isEqualTo(1);
+        assertThat(mismatch.err())
                 .contains("step 25 does not repeat the ledger: gradient digest was " + altered + ", now " + digest);
-        assertThat(found.out()).isEmpty();
-        CliRun behind = verify("--from", 26);
-        assertThat(behind.exitCode()).as(behind.err()).isZero();
-        assertThat(behind.err()).contains("before the range: step 25 does not repeat the ledger");
+        assertThat(mismatch.out()).isEmpty();
+        CliRun afterMismatch = verify("--from", 26);
+        assertThat(afterMismatch.exitCode()).as(afterMismatch.err()).isZero();
+        assertThat(afterMismatch.err()).contains("before the range: step 25 does not repeat the ledger");
         assertThat(verify("--from", 21, "--to", 24).exitCode()).isZero();
 
         lines.set(29, lines.get(29).replace("\"applied\"", "\"skipped\""));
@@ -123,7 +123,7 @@ class LedgerCommandSystemTest {
         assertThat(outcome.err()).contains("step 30 does not repeat the ledger: outcome was skipped, now applied");
     }
 
-    private void otherFingerprint() throws IOException {
+    private void assertFingerprintChangeReported() throws IOException {
         Path recipe = run.resolve("recipe.resolved.yaml");
         String text = Files.readString(recipe);
         assertThat(text).contains("threads_per_worker: 1");

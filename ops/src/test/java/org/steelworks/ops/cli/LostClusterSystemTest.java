@@ -72,7 +72,7 @@ class LostClusterSystemTest {
                 first.start(8);
                 for (int machine = 2; machine <= 8; machine++) {
                     // keeps the run from finishing on this cluster, and costs no CPU time
-                    first.lab.slow(machine, new LinkRate(1_000_000));
+                    first.lab.throttle(machine, new LinkRate(1_000_000));
                 }
                 first.submit(recipe);
                 first.awaitWorkers(2);
@@ -96,7 +96,7 @@ class LostClusterSystemTest {
                 assertThat(restored.find()).isTrue();
                 assertThat(Long.parseLong(restored.group(1))).isBetween(mirrored, STEPS - 1L);
                 System.out.println("On the new cluster, " + restored.group());
-                new TrainedRun(second.run).assertSameAs(TrainedRun.calm(local, dir.resolve("calm"), STEPS), STEPS);
+                new TrainedRun(second.run).assertSameAs(TrainedRun.reference(local, dir.resolve("calm"), STEPS), STEPS);
             }
         }
     }
@@ -109,15 +109,15 @@ class LostClusterSystemTest {
     /** A cluster with one job. Closing it cuts the power of all its machines. */
     private final class Site implements AutoCloseable {
         private final LabCluster lab;
-        private final int http;
+        private final int httpPort;
         private Path run;
-        private long awaited;
+        private long lastAwaitedStep;
 
         Site(String name) throws IOException {
             List<String> launcher = new ArrayList<>(List.of("env"));
             server.environment().forEach((key, value) -> launcher.add(key + "=" + value));
-            launcher.addAll(SteelProcess.builder(LabRun.SMALL, List.of()).command());
-            http = FreePort.find();
+            launcher.addAll(SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command());
+            httpPort = FreePort.find();
             lab = new LabCluster(dir.resolve(name), launcher, 1);
         }
 
@@ -135,8 +135,8 @@ class LostClusterSystemTest {
                     .redirectErrorStream(true)
                     .redirectOutput(dir.resolve("tunnel.log").toFile())
                     .start();
-            await("the first machine serves").atMost(DEADLINE).until(lab::serves);
-            lab.serve(http);
+            await("the first machine serves").atMost(DEADLINE).until(lab::isServing);
+            lab.serve(httpPort);
             for (int machine = 2; machine <= machines; machine++) {
                 lab.add();
             }
@@ -145,45 +145,45 @@ class LostClusterSystemTest {
                     .pollInterval(Duration.ofSeconds(2))
                     .until(() -> {
                         JsonNode workers = Steel.JSON
-                                .readTree(CliRun.of(at("status", "--json")).out())
+                                .readTree(CliRun.of(withClusterOptions("status", "--json")).out())
                                 .path("workers");
                         return Collections.frequency(workers.findValuesAsText("state"), "idle") == machines;
                     });
         }
 
-        private Object[] at(Object... arguments) {
+        private Object[] withClusterOptions(Object... arguments) {
             return Stream.<Object>concat(
                             Stream.of(arguments),
-                            Stream.of("--cluster", "http://127.0.0.1:" + http, "--token-file", lab.token()))
+                            Stream.of("--cluster", "http://127.0.0.1:" + httpPort, "--token-file", lab.token()))
                     .toArray();
         }
 
         void steel(Object... arguments) {
-            Steel.ok(at(arguments));
+            Steel.ok(withClusterOptions(arguments));
         }
 
         void submit(Path recipe) throws IOException, InterruptedException {
-            new S3Commands(server.environment(), dir).ok(at("submit", recipe));
+            new S3Commands(server.environment(), dir).ok(withClusterOptions("submit", recipe));
             run = lab.state().resolve("jobs/pretrain-0001");
         }
 
         /** Waits for a step with the given worker count that follows the previously awaited step, and returns it. */
         long awaitWorkers(int workers) {
-            long after = awaited;
-            awaited = awaitLine(
+            long after = lastAwaitedStep;
+            lastAwaitedStep = awaitLine(
                     "metrics.jsonl",
                     line -> line.path("workers").asInt() == workers
                             && line.path("step").asLong() > after);
-            return awaited;
+            return lastAwaitedStep;
         }
 
         /** Returns the step of the first matching line. */
-        long awaitLine(String name, Predicate<JsonNode> wanted) {
+        long awaitLine(String name, Predicate<JsonNode> condition) {
             return await().atMost(DEADLINE)
                     .pollInterval(Duration.ofMillis(500))
                     .until(
                             () -> {
-                                String job = CliRun.of(at("job", run.getFileName(), "--json"))
+                                String job = CliRun.of(withClusterOptions("job", run.getFileName(), "--json"))
                                         .out();
                                 String text =
                                         Files.exists(run.resolve(name)) ? Files.readString(run.resolve(name)) : "";
@@ -191,7 +191,7 @@ class LostClusterSystemTest {
                                         .lines()
                                         .toList()) {
                                     JsonNode json = Steel.JSON.readTree(line);
-                                    if (wanted.test(json)) {
+                                    if (condition.test(json)) {
                                         return json.path("step").asLong();
                                     }
                                 }
@@ -217,9 +217,9 @@ class LostClusterSystemTest {
         private Tunnel() {}
 
         public static void main(String[] arguments) throws IOException {
-            ServerSocketChannel here =
+            ServerSocketChannel listener =
                     ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", Integer.parseInt(arguments[0])));
-            try (Relay relay = Relay.start(here, () -> SocketChannel.open(UnixDomainSocketAddress.of(arguments[1])))) {
+            try (Relay relay = Relay.start(listener, () -> SocketChannel.open(UnixDomainSocketAddress.of(arguments[1])))) {
                 ProcessHandle.current().parent().orElseThrow().onExit().join();
             }
         }

@@ -59,7 +59,7 @@ class MachineBurstsSystemTest {
 
     @Test
     void threeControlNodesOutliveTheirWorkerMachines() throws Exception {
-        try (LabRun commands = LabRun.shared(dir.resolve("lab"), 1)) {
+        try (LabRun commands = LabRun.withSharedDatabase(dir.resolve("lab"), 1)) {
             start(commands, 3);
             bursts();
             commands.stopAndCompare(copies, recipe, dir.resolve("calm"));
@@ -77,7 +77,7 @@ class MachineBurstsSystemTest {
         recipe = commands.drillRun();
         copies = commands.submitted(recipe);
         run = new WatchedRun(copies);
-        run.calmWith(WORKER_MACHINES);
+        run.awaitSteadyTraining(WORKER_MACHINES);
     }
 
     private void bursts() throws IOException {
@@ -98,7 +98,7 @@ class MachineBurstsSystemTest {
         double from = run.now();
         run.mark();
         for (int i = 0; i < WORKER_MACHINES; i++) {
-            run.lasts(i * gap);
+            run.awaitSecondsAfterMark(i * gap);
             removals.add(removals(machines.get(i)));
             if (i < killed) {
                 lab.kill(machines.get(i));
@@ -115,25 +115,25 @@ class MachineBurstsSystemTest {
         if (killed <= 1) {
             assertContinuedFrom(0);
         }
-        long reached = run.step();
+        long lastStep = run.step();
         run.mark();
         for (int i = 0; i < WORKER_MACHINES; i++) {
-            run.lasts(i * gap);
+            run.awaitSecondsAfterMark(i * gap);
             if (i < killed) {
                 lab.start(machines.get(i));
             } else {
                 lab.heal(machines.get(i));
             }
         }
-        run.nextStep();
-        run.calmWith(WORKER_MACHINES);
+        run.awaitRecovery();
+        run.awaitSteadyTraining(WORKER_MACHINES);
         System.out.printf("%d s apart, %d killed, %d cut off: %s%n", gap, killed, cut.size(), run.report(from));
         assertNoControlNodeRestarted();
         assertThat(workers(cut))
                 .as("processes of the machines that were cut off")
                 .isEqualTo(holders);
         if (killed <= 1) {
-            assertContinuedFrom(reached);
+            assertContinuedFrom(lastStep);
         }
     }
 
@@ -142,18 +142,18 @@ class MachineBurstsSystemTest {
         double from = run.now();
         lab.killControl(1);
         run.until("its node has ended", () -> lab.hasEnded(1));
-        long reached = run.step();
+        long lastStep = run.step();
         run.mark();
         lab.start(1);
-        run.calmWith(WORKER_MACHINES);
+        run.awaitSteadyTraining(WORKER_MACHINES);
         System.out.println("control node killed: " + run.report(from));
         assertThat(workers(machines)).as("worker processes").isEqualTo(holders);
-        assertContinuedFrom(reached);
+        assertContinuedFrom(lastStep);
     }
 
-    private List<ProcessHandle> workers(List<Integer> of) throws IOException {
+    private List<ProcessHandle> workers(List<Integer> machineIds) throws IOException {
         List<ProcessHandle> workers = new ArrayList<>();
-        for (int machine : of) {
+        for (int machine : machineIds) {
             workers.addAll(lab.workers(machine));
         }
         return workers;

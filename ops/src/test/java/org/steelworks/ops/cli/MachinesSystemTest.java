@@ -38,8 +38,8 @@ class MachinesSystemTest {
             return JSON.createObjectNode();
         }
         String text = Files.readString(metrics);
-        String whole = text.substring(0, text.lastIndexOf('\n') + 1).stripTrailing();
-        return JSON.readTree(whole.substring(whole.lastIndexOf('\n') + 1));
+        String completeLines = text.substring(0, text.lastIndexOf('\n') + 1).stripTrailing();
+        return JSON.readTree(completeLines.substring(completeLines.lastIndexOf('\n') + 1));
     }
 
     private void awaitWorkers(Path run, int workers) {
@@ -50,8 +50,8 @@ class MachinesSystemTest {
     }
 
     /** Runs a drill and ignores its exit code, because concurrent tests can make it miss its recovery deadline. */
-    private static String drill(LabRun commands, String what, String machine, Object... options) {
-        List<Object> all = new ArrayList<>(List.of("drill", what, machine, "--yes", machine));
+    private static String drill(LabRun commands, String fault, String machine, Object... options) {
+        List<Object> all = new ArrayList<>(List.of("drill", fault, machine, "--yes", machine));
         all.addAll(List.of(options));
         CliRun drill = commands.steel(all.toArray());
         assertThat(drill.out()).as(drill.err()).containsPattern("observed: step \\d+");
@@ -59,7 +59,7 @@ class MachinesSystemTest {
     }
 
     @Test
-    void shouldEndWithTheBitsOfOneWorkerWhicheverMachineIsLost() throws Exception {
+    void shouldMatchASingleWorkerRunWhicheverMachineIsLost() throws Exception {
         // detects a lost machine sooner than in production, where a saturated CPU can look like a failure
         try (LabRun commands = new LabRun(
                         dir.resolve("lab"), "-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s");

@@ -21,7 +21,7 @@ import org.steelworks.ops.lab.drill.DrillRun;
 @Timeout(900)
 class NatSystemTest {
     /** The arguments are the router's number and its public address. */
-    private static final String ROUTER =
+    private static final String ROUTER_SCRIPT =
             """
             set -e
             ip addr add 192.168.$1.1/24 dev wire
@@ -42,7 +42,7 @@ class NatSystemTest {
             END
             """;
 
-    private static final String BEHIND =
+    private static final String PRIVATE_HOST_SCRIPT =
             "ip -4 addr flush dev wire && ip addr add 192.168.$1.2/24 dev wire && ip route add default via 192.168.$1.1";
 
     private static final int CONTROL = 3;
@@ -54,7 +54,7 @@ class NatSystemTest {
     @Test
     void shouldTrainAndServeHttpsThroughAddressTranslation() throws Exception {
         try (Lab lab = new Lab(dir.resolve("machines"))) {
-            network(lab);
+            setUpNetwork(lab);
             assertThat(output(steel(lab, WORKER, "node", "--join", "node.join"), 1))
                     .contains("it is for the machine at 10.77.0.2", "--bind 0.0.0.0");
             assertThat(output(steel(lab, WORKER, "node", "--join", "node.join", "--bind", "10.77.0.2"), 2))
@@ -69,16 +69,16 @@ class NatSystemTest {
                     .contains("listens at 0.0.0.0; 10.77.0.2 must forward", "1500 bytes");
             start(lab, WORKER, "--bind", "192.168.2.2");
 
-            Path own = lab.folder(CONTROL).resolve("steel-machine-1");
-            Files.copy(own.resolve("ca.pem"), lab.folder(WORKER).resolve("ca.pem"));
-            Files.copy(own.resolve("state/token"), lab.folder(WORKER).resolve("token"));
+            Path nodeDir = lab.folder(CONTROL).resolve("steel-machine-1");
+            Files.copy(nodeDir.resolve("ca.pem"), lab.folder(WORKER).resolve("ca.pem"));
+            Files.copy(nodeDir.resolve("state/token"), lab.folder(WORKER).resolve("token"));
             Object[] status = {
                 "status", "--cluster", "https://10.77.0.1:7600", "--ca", "ca.pem", "--token-file", "token"
             };
             assertThat(output(steel(lab, WORKER, status), 0)).contains("machine-1");
             // plain HTTP keeps the same port on the control node's loopback
             output(steel(lab, CONTROL, "submit", recipe, "--dir", trained.dir(), "--set", "cluster.workers.min=2"), 0);
-            run.calmWith(2);
+            run.awaitSteadyTraining(2);
             for (int machine : List.of(CONTROL, WORKER)) {
                 ProcessBuilder sockets = new ProcessBuilder("ss", "-Htn", "state", "established", "sport = :7711");
                 assertThat(output(lab.on(machine, sockets), 0))
@@ -89,18 +89,18 @@ class NatSystemTest {
             output(steel(lab, CONTROL, "stop", "pretrain-0001"), 0);
             run.until("it ends", trained::stopped);
             int steps = (int) trained.steps();
-            trained.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
+            trained.assertSameAs(TrainedRun.reference(recipe, dir.resolve("calm"), steps), steps);
         }
     }
 
     /** Machines 1 and 2 are the routers of machines 3 and 4, whose join files have the routers' addresses. */
-    private void network(Lab lab) throws Exception {
+    private void setUpNetwork(Lab lab) throws Exception {
         Authority authority = Authority.create(dir.resolve("certificates"));
         for (int router : List.of(lab.add(), lab.add())) {
             int machine = lab.add();
             String number = String.valueOf(router);
-            output(lab.on(router, new ProcessBuilder("sh", "-c", ROUTER, "sh", number, lab.address(router))), 0);
-            output(lab.on(machine, new ProcessBuilder("sh", "-c", BEHIND, "sh", number)), 0);
+            output(lab.on(router, new ProcessBuilder("sh", "-c", ROUTER_SCRIPT, "sh", number, lab.address(router))), 0);
+            output(lab.on(machine, new ProcessBuilder("sh", "-c", PRIVATE_HOST_SCRIPT, "sh", number)), 0);
             List<String> roles = machine == CONTROL ? List.of("control", "data", "gpu") : List.of("gpu");
             List<String> seeds = List.of(lab.address(1) + ":7701");
             JoinBundle.issue(authority, "machine-" + router, lab.address(router), 7701, 7710, roles, seeds, null)
@@ -118,7 +118,7 @@ class NatSystemTest {
     }
 
     private static ProcessBuilder steel(Lab lab, int machine, Object... arguments) {
-        ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL, List.of(arguments));
+        ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of(arguments));
         steel.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(machine).resolve("config").toString());
         return lab.on(machine, steel);

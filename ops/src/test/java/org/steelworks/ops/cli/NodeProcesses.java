@@ -35,11 +35,11 @@ final class NodeProcesses implements AutoCloseable {
         this.environment = environment;
         this.folder = Files.createDirectories(folder);
         this.joinPort = FreePort.find();
-        int other = FreePort.find();
-        while (other == joinPort) {
-            other = FreePort.find();
+        int candidatePort = FreePort.find();
+        while (candidatePort == joinPort) {
+            candidatePort = FreePort.find();
         }
-        this.httpPort = other;
+        this.httpPort = candidatePort;
     }
 
     /** Starts or restarts a node. The other nodes join {@link #CONTROL}. */
@@ -104,7 +104,7 @@ final class NodeProcesses implements AutoCloseable {
         signal("STOP", name);
     }
 
-    void goOn(String name) throws IOException, InterruptedException {
+    void resume(String name) throws IOException, InterruptedException {
         signal("CONT", name);
     }
 
@@ -154,21 +154,21 @@ final class NodeProcesses implements AutoCloseable {
                 .atMost(Duration.ofMinutes(2))
                 .pollInterval(Duration.ofMillis(200))
                 .until(() -> json("job", id, "--json"), job -> {
-                    String now = job.path("state").asText();
-                    if (!now.equals(state) && List.of("failed", "succeeded").contains(now)) {
+                    String currentState = job.path("state").asText();
+                    if (!currentState.equals(state) && List.of("failed", "succeeded").contains(currentState)) {
                         throw new IllegalStateException(job.toString());
                     }
-                    return now.equals(state) && job.path("reason").asText().matches(reason);
+                    return currentState.equals(state) && job.path("reason").asText().matches(reason);
                 });
     }
 
     /** Returns the number of members with status "up". */
-    long up() {
-        long up = 0;
+    long countUpMembers() {
+        long countUpMembers = 0;
         for (JsonNode member : json("status", "--json").path("members")) {
-            up += member.path("status").asText().equals("up") ? 1 : 0;
+            countUpMembers += member.path("status").asText().equals("up") ? 1 : 0;
         }
-        return up;
+        return countUpMembers;
     }
 
     /** Fails with the nodes' logs if any node has exited. */

@@ -145,17 +145,17 @@ class ObjectStorageSystemTest {
             nodes.start("data");
             await().atMost(Duration.ofMinutes(5))
                     .pollInterval(Duration.ofSeconds(2))
-                    .until(() -> nodes.up() == 2);
+                    .until(() -> nodes.countUpMembers() == 2);
             CliRun job = nodes.steel("submit", recipe, "--dir", run, "--follow");
             assertThat(job.exitCode()).as("%s%s", job.err(), nodes.logs()).isZero();
             assertThat(nodes.s3Cache("data").path(bucket.resolve(FIRST_SHARD))).exists();
             assertThat(nodes.s3Cache(NodeProcesses.CONTROL).root()).doesNotExist();
 
             rawText();
-            Path cleaning = Files.writeString(
+            Path prepareRecipe = Files.writeString(
                     dir.resolve("prepare.yaml"),
                     "kind: prepare\nprepare: {recipe: clean.yaml, out: clean, in: " + bucket + "/raw.jsonl}");
-            job = nodes.steel("submit", cleaning, "--follow");
+            job = nodes.steel("submit", prepareRecipe, "--follow");
             assertThat(job.exitCode()).as("%s", job.err()).isZero();
             assertThat(dir.resolve("clean/raw.jsonl")).content().contains("The first page");
         }

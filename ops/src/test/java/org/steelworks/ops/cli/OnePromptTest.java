@@ -85,9 +85,9 @@ public class OnePromptTest {
 
     @ParameterizedTest
     @MethodSource("recipes")
-    void shouldAskAsItTrained(String kind, String own, String data, String resolved, String prompt) throws IOException {
-        if (own != null) {
-            Files.writeString(model.resolve("chat_template.jinja"), own);
+    void shouldUseTheTrainingPromptForInference(String kind, String modelTemplate, String data, String resolved, String prompt) throws IOException {
+        if (modelTemplate != null) {
+            Files.writeString(model.resolve("chat_template.jinja"), modelTemplate);
         }
         Path recipe = recipe(kind, "model", data);
 
@@ -95,13 +95,13 @@ public class OnePromptTest {
         Path export = export(run);
 
         assertThat(run.resolve("recipe.resolved.yaml")).content().contains("template: " + resolved + "\n");
-        assertThat(trained(recipe)).isEqualTo(prompt);
-        assertThat(asked(run)).isEqualTo(prompt);
-        assertThat(asked(export)).isEqualTo(prompt);
+        assertThat(trainingPrompt(recipe)).isEqualTo(prompt);
+        assertThat(inferencePrompt(run)).isEqualTo(prompt);
+        assertThat(inferencePrompt(export)).isEqualTo(prompt);
         assertThat(json(export, "tokenizer_config.json").path("chat_template").asText())
                 .isEqualTo(Files.readString(export.resolve("chat_template.jinja")));
-        assertThat(trained(recipe("sft", "run", ""))).isEqualTo(prompt);
-        assertThat(trained(recipe("dpo", "export", ""))).isEqualTo(prompt);
+        assertThat(trainingPrompt(recipe("sft", "run", ""))).isEqualTo(prompt);
+        assertThat(trainingPrompt(recipe("dpo", "export", ""))).isEqualTo(prompt);
     }
 
     @Test
@@ -155,10 +155,10 @@ public class OnePromptTest {
 
         try (Serving serving = Serving.start(options);
                 Tokenizer tokenizer = Tokenizer.open(model)) {
-            String ask = "{\"messages\": [{\"role\": \"user\", \"content\": \"Tide?\"}], \"max_tokens\": 1}";
+            String body = "{\"messages\": [{\"role\": \"user\", \"content\": \"Tide?\"}], \"max_tokens\": 1}";
             HttpRequest chat = HttpRequest.newBuilder(URI.create(serving.url() + "/v1/chat/completions"))
                     .header("Content-Type", "application/json")
-                    .POST(BodyPublishers.ofString(ask))
+                    .POST(BodyPublishers.ofString(body))
                     .build();
             HttpRequest info = HttpRequest.newBuilder(URI.create(serving.url() + "/tokenizer_info"))
                     .build();
@@ -206,12 +206,12 @@ public class OnePromptTest {
         assertThat(AnswerJudge.ends(Path.of(prepared.model().init()))).containsExactlyInAnyOrder(259, 261);
     }
 
-    public static Recipe read(Path recipe, List<String> sets) {
-        return RunRecipes.reader().read(recipe, new Overrides(sets, Map.of()));
+    public static Recipe read(Path recipe, List<String> overrides) {
+        return RunRecipes.reader().read(recipe, new Overrides(overrides, Map.of()));
     }
 
-    private static List<String> templates(Path pipeline, String... sets) {
-        return read(pipeline, List.of(sets)).stages().stream()
+    private static List<String> templates(Path pipeline, String... overrides) {
+        return read(pipeline, List.of(overrides)).stages().stream()
                 .map(stage -> stage.training().examples().template())
                 .toList();
     }
@@ -242,9 +242,9 @@ public class OnePromptTest {
 
     private Path run(Path recipe, String name) throws IOException {
         Path run = TinyModel.writeRun(folder.resolve(name), 1);
-        Recipe read = read(recipe, List.of());
-        TuningRun.prepared(read.training(), run);
-        Files.writeString(run.resolve("recipe.resolved.yaml"), read.resolvedYaml());
+        Recipe parsed = read(recipe, List.of());
+        TuningRun.prepared(parsed.training(), run);
+        Files.writeString(run.resolve("recipe.resolved.yaml"), parsed.resolvedYaml());
         return run;
     }
 
@@ -254,7 +254,7 @@ public class OnePromptTest {
     }
 
     /** Returns the text before the answer in the first training example. */
-    private static String trained(Path recipe) throws IOException {
+    private static String trainingPrompt(Path recipe) throws IOException {
         JsonNode row = JSON.readTree(steel("data", "show", recipe, "--json"));
         List<JsonNode> ids = new ArrayList<>();
         for (int i = 0; i < row.path("ids").size() && row.path("labels").path(i).asInt(-100) == -100; i++) {
@@ -264,24 +264,24 @@ public class OnePromptTest {
     }
 
     /** The prompt of {@code generate --chat}, for a model with the tokenizer of {@link TinyModel}. */
-    static String asked(Path model) throws IOException {
-        String written =
+    static String inferencePrompt(Path model) throws IOException {
+        String output =
                 steel("generate", "--model", model, "--chat", "--prompt", QUESTION, "--max-new-tokens", 1, "--json");
-        return text(JSON.readTree(written).path("prompt_ids"));
+        return text(JSON.readTree(output).path("prompt_ids"));
     }
 
-    private String evaluated(Path evaluated) throws IOException {
-        Path exam = Files.createDirectories(folder.resolve("exam/test"));
-        Files.writeString(exam.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,1+1,1,2,3,4,B\n");
-        Path out = folder.resolve("scores-" + evaluated.getFileName());
+    private String evaluated(Path modelPath) throws IOException {
+        Path benchmark = Files.createDirectories(folder.resolve("exam/test"));
+        Files.writeString(benchmark.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,1+1,1,2,3,4,B\n");
+        Path out = folder.resolve("scores-" + modelPath.getFileName());
         steel(
                 "eval",
                 "--model",
-                evaluated,
+                modelPath,
                 "--tasks",
                 "cmmlu",
                 "--data",
-                exam.getParent(),
+                benchmark.getParent(),
                 "--partial",
                 "--chat",
                 "--out",

@@ -34,14 +34,14 @@ class OwnTextSystemTest {
 
     @Test
     void shouldTrainOnATextAndExportAndGenerateWithItsTokenizer() throws Exception {
-        Path my = Files.createDirectories(folder.resolve("my"));
+        Path project = Files.createDirectories(folder.resolve("my"));
         for (String file : List.of("own-text.yaml", "own-text.json")) {
-            Files.copy(EXAMPLES.resolve(file), my.resolve(file));
+            Files.copy(EXAMPLES.resolve(file), project.resolve(file));
         }
-        tokenizer(my.resolve("tokenizer"));
+        tokenizer(project.resolve("tokenizer"));
         texts(folder.resolve("texts/a.jsonl"));
 
-        String clean = my.resolve("clean").toString();
+        String clean = project.resolve("clean").toString();
         steel(
                 "prepare",
                 "--in",
@@ -50,44 +50,44 @@ class OwnTextSystemTest {
                 "steel-text-corrected",
                 "--out",
                 clean);
-        String shards = my.resolve("shards").toString();
-        steel("pack", "--in", clean, "--tokenizer", my + "/tokenizer", "--out", shards, "--block", "257");
-        String run = my.resolve("run").toString();
-        steel("train", my + "/own-text.yaml", "--dir", run, "--workers", "1", "--set", "train.steps=2");
+        String shards = project.resolve("shards").toString();
+        steel("pack", "--in", clean, "--tokenizer", project + "/tokenizer", "--out", shards, "--block", "257");
+        String run = project.resolve("run").toString();
+        steel("train", project + "/own-text.yaml", "--dir", run, "--workers", "1", "--set", "train.steps=2");
         assertThat(steel("continue", run, "--steps", "+1"))
                 .as("a run of the example goes on")
                 .isEmpty();
-        Files.move(my.resolve("tokenizer"), my.resolve("gone"));
-        Path moved = Files.move(my.resolve("run"), folder.resolve("elsewhere"));
+        Files.move(project.resolve("tokenizer"), project.resolve("gone"));
+        Path moved = Files.move(project.resolve("run"), folder.resolve("elsewhere"));
         run = moved.toString();
         String model =
-                steel("export", run, "--out", my.resolve("model").toString()).strip();
+                steel("export", run, "--out", project.resolve("model").toString()).strip();
 
         assertThat(Path.of(model)).isDirectoryContaining(file -> file.endsWith("tokenizer.json"));
-        String written = steel("generate", "--model", model, "--prompt", "春天", "--max-new-tokens", "4", "--greedy");
+        String generated = steel("generate", "--model", model, "--prompt", "春天", "--max-new-tokens", "4", "--greedy");
         assertThat(steel("generate", "--model", run, "--prompt", "春天", "--max-new-tokens", "4", "--greedy"))
-                .isEqualTo(written);
+                .isEqualTo(generated);
     }
 
     @Test
     void shouldRefuseToTrainWithATokenizerThatDidNotPackTheShards() throws Exception {
-        Path my = Files.createDirectories(folder.resolve("my"));
+        Path project = Files.createDirectories(folder.resolve("my"));
         for (String file : List.of("own-text.yaml", "own-text.json")) {
-            Files.copy(EXAMPLES.resolve(file), my.resolve(file));
+            Files.copy(EXAMPLES.resolve(file), project.resolve(file));
         }
-        tokenizer(my.resolve("tokenizer"));
-        texts(my.resolve("texts.jsonl"));
+        tokenizer(project.resolve("tokenizer"));
+        texts(project.resolve("texts.jsonl"));
         steel(
                 "pack",
                 "--in",
-                my.resolve("texts.jsonl").toString(),
+                project.resolve("texts.jsonl").toString(),
                 "--tokenizer",
-                my.resolve("tokenizer").toString(),
+                project.resolve("tokenizer").toString(),
                 "--out",
-                my.resolve("shards").toString(),
+                project.resolve("shards").toString(),
                 "--block",
                 "257");
-        Path file = my.resolve("tokenizer/tokenizer.json");
+        Path file = project.resolve("tokenizer/tokenizer.json");
         ObjectNode tokenizer = (ObjectNode) new ObjectMapper().readTree(file.toFile());
         ArrayNode merges = (ArrayNode) tokenizer.get("model").get("merges");
         merges.remove(merges.size() - 1);
@@ -95,9 +95,9 @@ class OwnTextSystemTest {
 
         CliRun run = CliRun.of(
                 "train",
-                my.resolve("own-text.yaml").toString(),
+                project.resolve("own-text.yaml").toString(),
                 "--dir",
-                my.resolve("run").toString());
+                project.resolve("run").toString());
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).contains("packed with another tokenizer").doesNotContain("\tat ");

@@ -72,16 +72,16 @@ class PipelineSystemTest {
     }
 
     @Test
-    void itsStagesGoOnWhereTheClusterWasKilled() throws Exception {
+    void shouldResumeStagesAfterTheClusterIsKilled() throws Exception {
         Path recipe = recipe();
-        CliRun alone = CliRun.of("train", recipe, "--dir", dir.resolve("alone"), "--workers", 2);
-        assertThat(alone.exitCode()).as(alone.err()).isZero();
-        assertThat(alone.out()).contains("cmmlu");
+        CliRun localRun = CliRun.of("train", recipe, "--dir", dir.resolve("alone"), "--workers", 2);
+        assertThat(localRun.exitCode()).as(localRun.err()).isZero();
+        assertThat(localRun.out()).contains("cmmlu");
 
         port = FreePort.find();
         Path stages = dir.resolve("stages");
         TrainedRun second = new TrainedRun(stages.resolve("2-dpo"));
-        Process cluster = up();
+        Process cluster = startCluster();
         try {
             String[] job = new String[1];
             Awaitility.await("the cluster takes the job")
@@ -96,7 +96,7 @@ class PipelineSystemTest {
                     .pollInterval(Duration.ofMillis(50))
                     .until(() -> second.steps() > 3);
             SteelProcess.kill(cluster);
-            cluster = up();
+            cluster = startCluster();
             Awaitility.await("the cluster is back")
                     .atMost(Duration.ofSeconds(60))
                     .until(() -> !state(job[0]).isEmpty());
@@ -141,7 +141,7 @@ class PipelineSystemTest {
         }
     }
 
-    private Process up() throws IOException {
+    private Process startCluster() throws IOException {
         return SteelProcess.start(
                 dir.resolve("up.log"),
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m"),
@@ -156,8 +156,8 @@ class PipelineSystemTest {
     }
 
     private String state(String job) throws IOException {
-        CliRun found = steel("job", job, "--json");
-        JsonNode view = found.exitCode() == 0 ? JSON.readTree(found.out()) : JSON.createObjectNode();
+        CliRun result = steel("job", job, "--json");
+        JsonNode view = result.exitCode() == 0 ? JSON.readTree(result.out()) : JSON.createObjectNode();
         return view.path("state").asText();
     }
 }

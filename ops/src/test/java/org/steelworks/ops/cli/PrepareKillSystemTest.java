@@ -26,7 +26,7 @@ class PrepareKillSystemTest {
     private static final int KILLS = Integer.getInteger("steel.prepare.kills", 2);
     private static final long SEED = Long.getLong("steel.seed", 11);
     private static final int COPIES = Math.max(1, KILLS / 2);
-    private static final int MOST_DELAY_MS = 100;
+    private static final int MAX_DELAY_MS = 100;
 
     @TempDir
     private Path folder;
@@ -77,11 +77,11 @@ class PrepareKillSystemTest {
     }
 
     /** Waits for the given number of units plus a random delay. Returns whether the process is still running. */
-    private boolean reaches(Process process, long units, Random random) throws InterruptedException {
+    private boolean awaitUnits(Process process, long units, Random random) throws InterruptedException {
         while (folder("broken").unitsDone() < units && !process.waitFor(2, TimeUnit.MILLISECONDS)) {
             continue;
         }
-        return !process.waitFor(random.nextInt(MOST_DELAY_MS), TimeUnit.MILLISECONDS);
+        return !process.waitFor(random.nextInt(MAX_DELAY_MS), TimeUnit.MILLISECONDS);
     }
 
     @Test
@@ -93,7 +93,7 @@ class PrepareKillSystemTest {
         for (int kill = 0; kill < KILLS; kill++) {
             Process process = start("broken", 1 + random.nextInt(8));
             // spreads the kills over the job, starting before the first unit
-            killed += reaches(process, units * kill / (KILLS + 1), random) ? 1 : 0;
+            killed += awaitUnits(process, units * kill / (KILLS + 1), random) ? 1 : 0;
             process.destroyForcibly().waitFor();
             assertThat(folder("broken").isPublished())
                     .as("kill %d, seed %d", kill, SEED)
@@ -101,7 +101,7 @@ class PrepareKillSystemTest {
         }
         assertThat(killed).as("seed %d", SEED).isEqualTo(KILLS);
         Process publishing = start("broken", 2);
-        reaches(publishing, units, random);
+        awaitUnits(publishing, units, random);
         publishing.destroyForcibly().waitFor();
 
         finish("broken", 2);

@@ -38,21 +38,21 @@ class RealModelDecoderTest {
     }
 
     @Test
-    void logitsAndGreedyTokensAreThoseOfTransformers() throws Exception {
+    void logitsAndGreedyTokensMatchTransformers() throws Exception {
         List<JsonNode> cases = new ArrayList<>();
         for (String line : Files.readAllLines(Path.of("src/test/resources/real/decoder.jsonl"))) {
             cases.add(new ObjectMapper().readTree(line));
         }
         double tolerance = ERROR_FACTOR
                 * cases.stream()
-                        .mapToDouble(one -> one.path("fp32_error").asDouble())
+                        .mapToDouble(testCase -> testCase.path("fp32_error").asDouble())
                         .max()
                         .orElseThrow();
         Path folder = new Hub(HubSettings.ofProcess(), HubProgress.NONE)
                 .fetch(HubName.parse("HuggingFaceTB/SmolLM2-135M-Instruct").orElseThrow(), HubPart.MODEL);
         try (LanguageModel model = LanguageModel.load(folder, null, ModelDevice.cpu(2))) {
             assertThat(model.deviceFacts()).containsEntry("decoder", "vector");
-            assertThat(cases).hasSize(20).allSatisfy(one -> check(model, one, tolerance));
+            assertThat(cases).hasSize(20).allSatisfy(testCase -> check(model, testCase, tolerance));
         }
     }
 
@@ -65,13 +65,13 @@ class RealModelDecoderTest {
         }
         int[] greedy = ints(expected.path("greedy"));
         Generator.Request request = new Generator.Request(greedy.length, Sampling.GREEDY, Set.of());
-        int differs = Arrays.mismatch(
+        int firstMismatch = Arrays.mismatch(
                 greedy,
                 model.generate(prompt, request, Generator.TokenListener.ALL, () -> false)
                         .ids());
-        if (differs >= 0) {
-            assertThat(expected.path("leads").get(differs).asDouble())
-                    .as("a tie at token %s", differs)
+        if (firstMismatch >= 0) {
+            assertThat(expected.path("leads").get(firstMismatch).asDouble())
+                    .as("a tie at token %s", firstMismatch)
                     .isLessThan(2 * tolerance);
         }
     }

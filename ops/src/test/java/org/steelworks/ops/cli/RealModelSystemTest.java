@@ -58,16 +58,16 @@ class RealModelSystemTest {
     }
 
     @Test
-    void sftFollowsTransformersSurvivesAKilledWorkerAndExportsALlama() throws Exception {
-        TrainedRun calm = train("sft");
-        assertSteps(calm, expected.at("/sft/steps"));
-        assertThat(generations(calm))
+    void sftMatchesTransformersSurvivesAKilledWorkerAndExportsALlama() throws Exception {
+        TrainedRun reference = train("sft");
+        assertSteps(reference, expected.at("/sft/steps"));
+        assertThat(generations(reference))
                 .as("generations of the run without faults")
                 .isEqualTo(1);
 
         TrainedRun killed = trainAndKillAWorker();
         assertThat(generations(killed)).isGreaterThan(1);
-        killed.assertSameAs(calm, SFT_STEPS);
+        killed.assertSameAs(reference, SFT_STEPS);
         assertSteps(killed, expected.at("/sft/steps"));
 
         Path export = folder.resolve("export");
@@ -77,9 +77,9 @@ class RealModelSystemTest {
         assertThat(config.at("/architectures/0").asText()).isEqualTo("LlamaForCausalLM");
         assertThat(config.path("attention_bias").asBoolean()).isFalse();
         JsonNode answer = expected.at("/sft/answer");
-        JsonNode ends =
+        JsonNode eosIds =
                 JSON.readTree(export.resolve("generation_config.json").toFile()).path("eos_token_id");
-        assertThat(ends.isArray() ? ends : List.of(ends))
+        assertThat(eosIds.isArray() ? eosIds : List.of(eosIds))
                 .contains(answer.path("ids").get(answer.path("ids").size() - 1));
         assertAnswer(export, answer);
         Files.writeString(folder.resolve("stdin"), answer.path("question").asText() + "\n");
@@ -88,7 +88,7 @@ class RealModelSystemTest {
     }
 
     @Test
-    void dpoFollowsTransformers() throws Exception {
+    void dpoMatchesTransformers() throws Exception {
         assertSteps(train("dpo"), expected.at("/dpo/steps"));
     }
 
@@ -158,17 +158,17 @@ class RealModelSystemTest {
         }
     }
 
-    private void assertAnswer(Object asked, JsonNode answer) throws Exception {
+    private void assertAnswer(Object modelArgument, JsonNode answer) throws Exception {
         String question = answer.path("question").asText();
         String limit = "--max-new-tokens=" + expected.path("max_new_tokens");
-        JsonNode written = JSON.readTree(
-                steel("generate", "--model", asked, "--chat", "--greedy", "--json", limit, "--prompt", question));
+        JsonNode generated = JSON.readTree(
+                steel("generate", "--model", modelArgument, "--chat", "--greedy", "--json", limit, "--prompt", question));
         for (String field : List.of("prompt_ids", "ids", "text")) {
-            assertThat(written.path(field))
+            assertThat(generated.path(field))
                     .as("%s of commit %s", field, expected.path("commit"))
                     .isEqualTo(answer.path(field));
         }
-        assertThat(written.path("finish_reason").asText()).isEqualTo("stop_token");
+        assertThat(generated.path("finish_reason").asText()).isEqualTo("stop_token");
     }
 
     /** Compares every field that transformers computed. */
@@ -177,12 +177,12 @@ class RealModelSystemTest {
         assertThat(metrics).hasSize(steps.size());
         for (int step = 0; step < steps.size(); step++) {
             for (Map.Entry<String, JsonNode> field : steps.get(step).properties()) {
-                var found = assertThat(number(metrics.get(step), field.getKey()))
+                var assertion = assertThat(number(metrics.get(step), field.getKey()))
                         .as("%s of step %s", field.getKey(), step + 1);
                 if (field.getKey().equals("grad_norm")) {
-                    found.isCloseTo(field.getValue().asDouble(), withinPercentage(NORM_TOLERANCE));
+                    assertion.isCloseTo(field.getValue().asDouble(), withinPercentage(NORM_TOLERANCE));
                 } else {
-                    found.isCloseTo(field.getValue().asDouble(), within(LOSS_TOLERANCE));
+                    assertion.isCloseTo(field.getValue().asDouble(), within(LOSS_TOLERANCE));
                 }
             }
         }

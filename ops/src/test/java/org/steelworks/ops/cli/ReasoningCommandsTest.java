@@ -23,8 +23,8 @@ class ReasoningCommandsTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "false, true", "true, true"})
-    void shouldMatchAnswersWithoutTheReasoningOfEitherSide(boolean opens, boolean special) throws IOException {
-        Path model = TinyReasoner.write(folder.resolve("model"), opens, special);
+    void shouldMatchAnswersWithoutTheReasoningOfEitherSide(boolean templateOpensTag, boolean specialTags) throws IOException {
+        Path model = TinyReasoner.write(folder.resolve("model"), templateOpensTag, specialTags);
         Path data = Files.writeString(
                 folder.resolve("rows.csv"),
                 "question,answer\n1?,ok\n2?,<think>Hm.</think> ok\n3?,Hm.</think>ok\n4?,<think>ok</think>n\n");
@@ -32,7 +32,7 @@ class ReasoningCommandsTest {
         List<JsonNode> samples = eval(model, "examples", data);
 
         assertThat(samples).extracting(line -> line.path("acc").asInt()).containsExactly(1, 1, 1, 0);
-        assertThat(samples.get(0).at("/resps/0/0").asText()).isEqualTo((opens ? "" : "<think>") + OUTPUT);
+        assertThat(samples.get(0).at("/resps/0/0").asText()).isEqualTo((templateOpensTag ? "" : "<think>") + OUTPUT);
         assertThat(eval(model, "examples", data, "--thinking", "off")
                         .get(0)
                         .at("/resps/0/0")

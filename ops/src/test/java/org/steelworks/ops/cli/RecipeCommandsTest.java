@@ -87,13 +87,13 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void advisesOnDataThatAreRepeatedAndOnEndsWithoutLoss() throws IOException {
+    void warnsAboutRepeatedDataAndAMaskedEndToken() throws IOException {
         Path tiny = TinyRun.write(folder.resolve("run"), 200);
 
         // 200 steps of 2 sequences over 64 blocks
-        CliRun often = CliRun.of("config", "validate", tiny);
-        assertThat(often.exitCode()).isZero();
-        assertThat(often.err())
+        CliRun repeated = CliRun.of("config", "validate", tiny);
+        assertThat(repeated.exitCode()).isZero();
+        assertThat(repeated.err())
                 .containsOnlyOnce("warning:")
                 .contains(tiny + ":")
                 .contains("train.steps: 200 steps of 2 sequences read 6.3 times")
@@ -102,22 +102,22 @@ class RecipeCommandsTest {
                         .err())
                 .isEmpty();
 
-        String named = "model.tokenizer=" + TinyModel.tokenizer();
-        CliRun endless = CliRun.of(
+        String tokenizerOverride = "model.tokenizer=" + TinyModel.tokenizer();
+        CliRun maskedEndToken = CliRun.of(
                 "config",
                 "validate",
                 tiny,
                 "--set",
                 "train.steps=9",
                 "--set",
-                named,
+                tokenizerOverride,
                 "--set",
                 "train.ignore_index=261");
-        assertThat(endless.exitCode()).isZero();
-        assertThat(endless.err())
+        assertThat(maskedEndToken.exitCode()).isZero();
+        assertThat(maskedEndToken.err())
                 .contains("train.ignore_index: the value 261 is the token at the end of each document")
                 .contains("-100");
-        assertThat(CliRun.of("config", "validate", tiny, "--set", "train.steps=9", "--set", named)
+        assertThat(CliRun.of("config", "validate", tiny, "--set", "train.steps=9", "--set", tokenizerOverride)
                         .err())
                 .isEmpty();
     }
@@ -144,22 +144,22 @@ class RecipeCommandsTest {
                 .as("the figures do not need them")
                 .isPositive();
 
-        Path cleaning = Files.writeString(
+        Path prepareRecipe = Files.writeString(
                 folder.resolve("clean.yaml"), "kind: prepare\nprepare: {in: [shards, 原文], out: out}\n");
-        assertThat(CliRun.of("config", "validate", cleaning).err())
+        assertThat(CliRun.of("config", "validate", prepareRecipe).err())
                 .contains("clean.yaml:2: prepare.in[1]: there is no " + folder.resolve("原文"))
                 .doesNotContain("prepare.in[0]");
     }
 
     @Test
-    void trainingTakesRecipesThatTrain() throws IOException {
+    void trainRejectsMissingAndNonTrainingRecipes() throws IOException {
         CliRun none = CliRun.of("train", folder.resolve("none.yaml"), "--dir", folder.resolve("run"));
         assertThat(none.exitCode()).isEqualTo(4);
         assertThat(none.err()).contains("none.yaml: there is no such file");
-        Path cleaning = Files.writeString(folder.resolve("clean.yaml"), "kind: prepare\nprepare: {in: [raw]}\n");
-        CliRun run = CliRun.of("train", cleaning);
+        Path prepareRecipe = Files.writeString(folder.resolve("clean.yaml"), "kind: prepare\nprepare: {in: [raw]}\n");
+        CliRun run = CliRun.of("train", prepareRecipe);
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("of kind prepare").contains("steel prepare " + cleaning);
+        assertThat(run.err()).contains("of kind prepare").contains("steel prepare " + prepareRecipe);
         assertThat(folder.resolve("run")).doesNotExist();
     }
 
@@ -171,7 +171,7 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void planSaysWhatADeviceNeedsWithoutOne() throws IOException {
+    void planEstimatesGpuMemoryWithoutAGpu() throws IOException {
         CliRun run = CliRun.of("plan", recipe, "--workers", 2, "--json", "--set", "train.device=cuda");
 
         assertThat(run.exitCode()).as(run.err()).isZero();
@@ -205,12 +205,12 @@ class RecipeCommandsTest {
     void planKeepsPartialSumsOnTheHostOfAFullGpuAndRecommendsASpare() throws IOException {
         Path example = TinyModel.home().resolve("docs/examples/steel-pretrain.yaml");
         String data = "data.train=[{path: " + folder.resolve("shards") + "}]";
-        List<Object> words = new ArrayList<>(List.of(
+        List<Object> arguments = new ArrayList<>(List.of(
                 "plan", example, "--set", data, "--set", "train.accumulate=8", "--workers", 8, "--gpu-memory", 28));
 
-        CliRun text = CliRun.of(words.toArray());
-        words.add("--json");
-        JsonNode plan = JSON.readTree(CliRun.of(words.toArray()).out());
+        CliRun text = CliRun.of(arguments.toArray());
+        arguments.add("--json");
+        JsonNode plan = JSON.readTree(CliRun.of(arguments.toArray()).out());
 
         assertThat(text.exitCode()).as(text.err()).isZero();
         assertThat(text.out()).contains("with partial sums on the host", "2 leaves instead of 1. Keep a spare");
@@ -242,7 +242,7 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void planOfFineTuningFollowsTheExamplesAndNotTheLimitOfTheirLength() throws IOException {
+    void fineTuningPlanUsesActualExampleLengths() throws IOException {
         TinyModel.write(folder.resolve("start"));
         String example = "{\"instruction\": \"a\", \"output\": \"%s\"}\n";
         Files.writeString(
@@ -277,7 +277,7 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void planCountsTheStepsOfPassesOverExamples() throws IOException {
+    void planDerivesStepsFromEpochs() throws IOException {
         TinyModel.write(folder.resolve("start"));
         Files.writeString(folder.resolve("pairs.jsonl"), "{\"prompt\": \"a\"}\n".repeat(20) + "\n\n");
         Path pairs = Files.writeString(
@@ -306,7 +306,7 @@ class RecipeCommandsTest {
      * size.
      */
     @Test
-    void planSaysWhatAStepWaitsForBetweenMachines() throws IOException {
+    void planEstimatesNetworkTimeBetweenMachines() throws IOException {
         CliRun run = CliRun.of("plan", recipe, "--workers", 4, "--machines", 2, "--link", "1Gbit", "--json");
 
         assertThat(run.exitCode()).as(run.err()).isZero();

@@ -29,7 +29,7 @@ class RefusingDiskSystemTest {
     Path dir;
 
     @Test
-    void shouldTrainToTheEndSayWhatItWaitsForAndGoOnByItself() throws Exception {
+    void shouldKeepTrainingReportTheFailedSaveAndRecover() throws Exception {
         Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), STEPS);
         Path run = dir.resolve("run");
         Path checkpoints = run.resolve("checkpoints");
@@ -62,11 +62,11 @@ class RefusingDiskSystemTest {
         return ((JobAnswer.Accepted) answer).job().id();
     }
 
-    private static JobView await(LocalNode node, JobId job, Predicate<JobView> reached) {
+    private static JobView await(LocalNode node, JobId job, Predicate<JobView> condition) {
         return Awaitility.await()
                 .atMost(Duration.ofMinutes(2))
                 .until(
                         () -> ((JobAnswer.Found) node.ask(replyTo -> new JobScheduler.Get(job, replyTo))).job(),
-                        reached);
+                        condition);
     }
 }

@@ -31,14 +31,14 @@ class ReleasedCallsSystemTest {
     private static final Path ROWS = RUN.resolve("examples/train-2/rows_0000000000.bin");
 
     /** Another CPU rounds fp32 sums differently, by about 1e-7 each. */
-    private static final double OTHER_CPU = 1e-3;
+    private static final double CROSS_CPU_TOLERANCE = 1e-3;
 
     private ReleasedFolders folders;
     private byte[] rows;
 
     @BeforeEach
-    void lay() throws IOException {
-        folders = ReleasedFolders.lay("calls.zip", ROOT);
+    void extractFolders() throws IOException {
+        folders = ReleasedFolders.extract("calls.zip", ROOT);
         rows = Files.readAllBytes(ROWS);
     }
 
@@ -60,10 +60,10 @@ class ReleasedCallsSystemTest {
                         .readTree(metrics.get(metrics.size() - 1))
                         .path("loss")
                         .asDouble())
-                .isCloseTo(Double.parseDouble(released[3]), within(OTHER_CPU));
+                .isCloseTo(Double.parseDouble(released[3]), within(CROSS_CPU_TOLERANCE));
         // another CPU model starts a new chapter
         if (StepLedgerReader.chapter(new DirectoryStore(RUN), "").number() == 1) {
-            assertThat(ReleasedFolders.reached(RUN)).isEqualTo(new ReleasedFolders.End(released[1], released[2]));
+            assertThat(ReleasedFolders.actualDigests(RUN)).isEqualTo(new ReleasedFolders.End(released[1], released[2]));
         }
     }
 
@@ -96,12 +96,12 @@ class ReleasedCallsSystemTest {
 
         assertThatThrownBy(() -> TuningRun.prepared(spec, RUN)).hasMessageContaining("gives other rows");
         assertThat(ROWS).hasBinaryContent(rows);
-        assertThat(TuningRun.isMade(RUN)).isFalse();
+        assertThat(TuningRun.isPrepared(RUN)).isFalse();
     }
 
     private static String succeed(Object... arguments) {
-        CliRun done = CliRun.of(arguments);
-        assertThat(done.exitCode()).as(done.err()).isZero();
-        return done.out();
+        CliRun result = CliRun.of(arguments);
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result.out();
     }
 }

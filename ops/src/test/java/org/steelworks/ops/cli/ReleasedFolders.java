@@ -36,11 +36,11 @@ final class ReleasedFolders implements AutoCloseable {
         this.root = root;
     }
 
-    static ReleasedFolders lay() throws IOException {
-        return lay("folders.zip", ROOT);
+    static ReleasedFolders extract() throws IOException {
+        return extract("folders.zip", ROOT);
     }
 
-    static ReleasedFolders lay(String archive, Path root) throws IOException {
+    static ReleasedFolders extract(String archive, Path root) throws IOException {
         remove(root);
         try (ZipInputStream zip = new ZipInputStream(resource(archive))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
@@ -57,13 +57,13 @@ final class ReleasedFolders implements AutoCloseable {
      *
      * @param run the run's folder, relative to the root
      */
-    static End end(String run) throws IOException {
-        String[] words = columns("ends.txt", run);
-        return new End(words[1], words[2]);
+    static End expectedDigests(String run) throws IOException {
+        String[] fields = columns("ends.txt", run);
+        return new End(fields[1], fields[2]);
     }
 
     /** Computes the digests of a run folder. */
-    static End reached(Path run) throws IOException, NoSuchAlgorithmException {
+    static End actualDigests(Path run) throws IOException, NoSuchAlgorithmException {
         byte[] ledger = Files.readAllBytes(run.resolve("ledger.jsonl"));
         return new End(
                 CheckpointHash.ofState(CheckpointLocation.find(run).checkpoint()),

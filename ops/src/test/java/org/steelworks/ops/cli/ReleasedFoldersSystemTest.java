@@ -32,8 +32,8 @@ class ReleasedFoldersSystemTest {
     private ReleasedFolders folders;
 
     @BeforeEach
-    void lay() throws IOException {
-        folders = ReleasedFolders.lay();
+    void extractFolders() throws IOException {
+        folders = ReleasedFolders.extract();
     }
 
     @AfterEach
@@ -42,7 +42,7 @@ class ReleasedFoldersSystemTest {
     }
 
     @Test
-    void shouldGoOnWithTheJobsOfACluster() throws Exception {
+    void shouldResumeTheJobsOfACluster() throws Exception {
         Path dir = ReleasedFolders.ROOT.resolve("cluster/node");
         try (LocalNode node = LocalNode.start(new LocalNode.Options(dir, 2, 1, 0, Map.of()))) {
             assertThat(job(node, 1).path("state").asText()).isEqualTo("succeeded");
@@ -59,8 +59,8 @@ class ReleasedFoldersSystemTest {
             assertThat(job(node, 2).path("reason").asText()).isEmpty();
             assertThat(job(node, 3).path("reason").asText()).isEmpty();
         }
-        boolean same = assertEnd("cluster/node/jobs/pretrain-0002", 12);
-        if (same) {
+        boolean sameChapter = assertEnd("cluster/node/jobs/pretrain-0002", 12);
+        if (sameChapter) {
             assertThat(chapter("cluster/node/jobs/pretrain-0003").number()).isEqualTo(1);
             assertSameEnd("cluster/node/jobs/pretrain-0003");
         }
@@ -68,7 +68,7 @@ class ReleasedFoldersSystemTest {
     }
 
     @Test
-    void shouldGoOnWithARunThatWasKilledAndHasDataAdded() throws Exception {
+    void shouldResumeAKilledRunWithAddedData() throws Exception {
         CliRun resumed = CliRun.of(
                 "train",
                 ReleasedFolders.ROOT.resolve("work/tiny.yaml"),
@@ -86,13 +86,13 @@ class ReleasedFoldersSystemTest {
     /**
      * Checks a finished run. Returns true if it stayed in its first chapter, and so matches the release bit for bit.
      */
-    private static boolean assertEnd(String run, long opening) throws Exception {
+    private static boolean assertEnd(String run, long resumeStep) throws Exception {
         Chapter chapter = chapter(run);
         if (chapter.number() == 1) {
             assertSameEnd(run);
             return true;
         }
-        assertThat(chapter.step()).isEqualTo(opening);
+        assertThat(chapter.step()).isEqualTo(resumeStep);
         assertThat(chapter.differs()).doesNotContain("kernels was");
         try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(path(run)), "")) {
             assertThat(ledger.lastStep()).isEqualTo(STEPS);
@@ -101,7 +101,7 @@ class ReleasedFoldersSystemTest {
     }
 
     private static void assertSameEnd(String run) throws Exception {
-        assertThat(ReleasedFolders.reached(path(run))).isEqualTo(ReleasedFolders.end(run));
+        assertThat(ReleasedFolders.actualDigests(path(run))).isEqualTo(ReleasedFolders.expectedDigests(run));
     }
 
     private static Chapter chapter(String run) throws IOException {
@@ -117,9 +117,9 @@ class ReleasedFoldersSystemTest {
     }
 
     private static JsonNode job(LocalNode node, int number) throws IOException {
-        CliRun asked = steel(node, "job", "pretrain-000" + number, "--json");
-        assertThat(asked.exitCode()).as(asked.err()).isZero();
-        return JSON.readTree(asked.out());
+        CliRun result = steel(node, "job", "pretrain-000" + number, "--json");
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return JSON.readTree(result.out());
     }
 
     private static CliRun steel(LocalNode node, Object... arguments) {

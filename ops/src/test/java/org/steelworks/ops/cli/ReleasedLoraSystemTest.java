@@ -44,14 +44,14 @@ class ReleasedLoraSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final ObjectMapper JSON = new ObjectMapper();
     /** Another CPU rounds fp32 sums differently, by about 1e-7 each. */
-    private static final double OTHER_CPU = 1e-3;
+    private static final double CROSS_CPU_TOLERANCE = 1e-3;
 
     private ReleasedFolders folders;
     private int httpPort;
 
     @BeforeEach
-    void lay() throws IOException {
-        folders = ReleasedFolders.lay("lora.zip", ROOT);
+    void extractFolders() throws IOException {
+        folders = ReleasedFolders.extract("lora.zip", ROOT);
     }
 
     @AfterEach
@@ -77,7 +77,7 @@ class ReleasedLoraSystemTest {
             Files.writeString(file, Files.readString(file).replace(RECORDED_PORT, port));
         }
         httpPort = FreePort.find();
-        List<String> flags = new ArrayList<>(LabRun.SMALL);
+        List<String> flags = new ArrayList<>(LabRun.SMALL_JVM_FLAGS);
         flags.addAll(List.of("-Dsteel.http.port=" + httpPort, "-Duser.home=" + ROOT));
         Path log = ROOT.resolve("node.log");
         Path run = ROOT.resolve("cluster/state/jobs/" + JOB);
@@ -128,10 +128,10 @@ class ReleasedLoraSystemTest {
         String[] released = ReleasedFolders.columns("lora-ends.txt", name);
         List<String> metrics = Files.readAllLines(run.resolve("metrics.jsonl"));
         assertThat(JSON.readTree(metrics.get(metrics.size() - 1)).path("loss").asDouble())
-                .isCloseTo(Double.parseDouble(released[3]), within(OTHER_CPU));
+                .isCloseTo(Double.parseDouble(released[3]), within(CROSS_CPU_TOLERANCE));
         Chapter after = chapter(run);
         if (after.number() == before.number()) {
-            assertThat(ReleasedFolders.reached(run)).isEqualTo(new ReleasedFolders.End(released[1], released[2]));
+            assertThat(ReleasedFolders.actualDigests(run)).isEqualTo(new ReleasedFolders.End(released[1], released[2]));
         } else {
             assertThat(after.differs()).contains("cpu.").doesNotContain("kernels was", "arithmetic was");
         }
@@ -147,9 +147,9 @@ class ReleasedLoraSystemTest {
     }
 
     private static String succeed(Object[] command, Object... options) {
-        CliRun done =
+        CliRun result =
                 CliRun.of(Stream.concat(Stream.of(command), Stream.of(options)).toArray());
-        assertThat(done.exitCode()).as(done.err()).isZero();
-        return done.out();
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result.out();
     }
 }

@@ -40,13 +40,13 @@ class ReleasedTuningSystemTest {
      * Another CPU rounds fp32 sums differently, by about 1e-7 each, and in GRPO may then draw other tokens, which moves a loss of
      * -0.006 by less than its size. Other rows or a restarted schedule move the SFT loss by more than 0.01.
      */
-    private static final Offset<Double> OTHER_CPU = Offset.offset(0.005);
+    private static final Offset<Double> CROSS_CPU_TOLERANCE = Offset.offset(0.005);
 
     private ReleasedFolders folders;
 
     @BeforeEach
-    void lay() throws IOException {
-        folders = ReleasedFolders.lay("tuning.zip", ROOT);
+    void extractFolders() throws IOException {
+        folders = ReleasedFolders.extract("tuning.zip", ROOT);
     }
 
     @AfterEach
@@ -55,7 +55,7 @@ class ReleasedTuningSystemTest {
     }
 
     @Test
-    void shouldKnowTheKeysOfAClusterAndResumeItsJobs() throws Exception {
+    void shouldKeepIdempotencyKeysAndResumeJobs() throws Exception {
         try (LocalNode node = LocalNode.start(new LocalNode.Options(ROOT.resolve("cluster/node"), 1, 1, 0, Map.of()))) {
             for (String job : JOBS) {
                 String kind = job.substring(0, job.indexOf('-'));
@@ -171,7 +171,7 @@ class ReleasedTuningSystemTest {
         assertThat(exported.exitCode()).as(exported.err()).isZero();
 
         for (Path model : List.of(ROOT.resolve("run"), export)) {
-            assertThat(OnePromptTest.asked(model)).isEqualTo(OnePromptTest.chatMl("You are a helpful assistant."));
+            assertThat(OnePromptTest.inferencePrompt(model)).isEqualTo(OnePromptTest.chatMl("You are a helpful assistant."));
         }
         JsonNode generation =
                 JSON.readTree(export.resolve("generation_config.json").toFile());
@@ -179,18 +179,18 @@ class ReleasedTuningSystemTest {
         assertThat(generation.path("temperature").asDouble()).isEqualTo(0.6);
     }
 
-    private static void assertEnd(String run, long opening, String digest) throws Exception {
+    private static void assertEnd(String run, long resumeStep, String digest) throws Exception {
         String[] released = ReleasedFolders.columns("tuning-ends.txt", run);
         assertThat(digest(run)).isEqualTo(digest);
         List<String> metrics = Files.readAllLines(ROOT.resolve(run).resolve("metrics.jsonl"));
         assertThat(JSON.readTree(metrics.get(metrics.size() - 1)).path("loss").asDouble())
-                .isCloseTo(Double.parseDouble(released[3]), OTHER_CPU);
+                .isCloseTo(Double.parseDouble(released[3]), CROSS_CPU_TOLERANCE);
         Chapter chapter = chapter(run);
         if (chapter.number() == 1) {
-            assertThat(ReleasedFolders.reached(ROOT.resolve(run)))
+            assertThat(ReleasedFolders.actualDigests(ROOT.resolve(run)))
                     .isEqualTo(new ReleasedFolders.End(released[1], released[2]));
         } else {
-            assertThat(chapter.step()).isEqualTo(opening);
+            assertThat(chapter.step()).isEqualTo(resumeStep);
             assertThat(chapter.differs()).doesNotContain("kernels was");
         }
     }
@@ -201,9 +201,9 @@ class ReleasedTuningSystemTest {
     }
 
     private static JsonNode job(LocalNode node, String id) throws IOException {
-        CliRun asked = steel(node, "job", id, "--json");
-        assertThat(asked.exitCode()).as(asked.err()).isZero();
-        return JSON.readTree(asked.out());
+        CliRun result = steel(node, "job", id, "--json");
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return JSON.readTree(result.out());
     }
 
     /** Runs a command with a token that the released commit created. */

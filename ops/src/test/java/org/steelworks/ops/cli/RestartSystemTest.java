@@ -34,10 +34,10 @@ class RestartSystemTest {
     /** The number of steps to train after the last restart. */
     private static final int LAST_STEPS = 30;
     /** The maximum time for which the cluster runs before SIGTERM. */
-    private static final int LONGEST_LIFE_MS = 8_000;
+    private static final int MAX_UPTIME_MS = 8_000;
 
     /** Exit code of a process that was signalled before its command ran. */
-    private static final int ENDED_AS_IT_BEGAN = 128 + 15;
+    private static final int SIGTERM_EXIT_CODE = 128 + 15;
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -47,27 +47,27 @@ class RestartSystemTest {
     private int port;
 
     @Test
-    void shouldTrainNoStepTwiceHoweverOftenItsClusterIsEndedAndStartedAgain() throws Exception {
+    void shouldNotRepeatStepsAcrossClusterRestarts() throws Exception {
         port = FreePort.find();
         Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), TinyRun.ENDLESS);
         TrainedRun trained = new TrainedRun(run());
         SplittableRandom random = new SplittableRandom(Long.getLong("steel.seed", 7));
         String job = null;
-        Process cluster = up();
+        Process cluster = startCluster();
         try {
             for (int restart = 0; restart < RESTARTS; restart++) {
                 if (job == null) {
                     job = submit(recipe);
                 }
-                boolean ended = cluster.waitFor(random.nextInt(LONGEST_LIFE_MS), TimeUnit.MILLISECONDS);
-                assertThat(ended).as(said()).isFalse();
+                boolean ended = cluster.waitFor(random.nextInt(MAX_UPTIME_MS), TimeUnit.MILLISECONDS);
+                assertThat(ended).as(clusterLog()).isFalse();
                 // signal every process, as a service manager does
                 cluster.descendants().forEach(ProcessHandle::destroy);
                 cluster.destroy();
-                assertThat(cluster.waitFor(60, TimeUnit.SECONDS)).as(said()).isTrue();
-                assertThat(cluster.exitValue()).as(said()).isIn(0, ENDED_AS_IT_BEGAN);
-                assertNothingForgotten();
-                cluster = up();
+                assertThat(cluster.waitFor(60, TimeUnit.SECONDS)).as(clusterLog()).isTrue();
+                assertThat(cluster.exitValue()).as(clusterLog()).isIn(0, SIGTERM_EXIT_CODE);
+                assertAllStepsSaved();
+                cluster = startCluster();
             }
             String id = job;
             long before = trained.steps();
@@ -84,20 +84,20 @@ class RestartSystemTest {
             cluster.destroyForcibly().waitFor();
         }
         int steps = (int) trained.steps();
-        trained.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
-        assertNoStepBack(steps);
+        trained.assertSameAs(TrainedRun.reference(recipe, dir.resolve("calm"), steps), steps);
+        assertNoRollback(steps);
     }
 
     private static final List<String> FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
 
-    private Process up() throws IOException {
+    private Process startCluster() throws IOException {
         return SteelProcess.start(
                 dir.resolve("up.log"),
                 FLAGS,
                 List.of("up", "--dir", dir.resolve("cluster"), "--workers", 1, "--port", port, "--no-save"));
     }
 
-    private String said() throws IOException {
+    private String clusterLog() throws IOException {
         return Files.readString(dir.resolve("up.log"));
     }
 
@@ -117,8 +117,8 @@ class RestartSystemTest {
     }
 
     private String state(String job) throws IOException {
-        CliRun found = steel("job", job, "--json");
-        return found.exitCode() == 0 ? JSON.readTree(found.out()).path("state").asText() : "";
+        CliRun result = steel("job", job, "--json");
+        return result.exitCode() == 0 ? JSON.readTree(result.out()).path("state").asText() : "";
     }
 
     private CliRun steel(Object... arguments) {
@@ -129,7 +129,7 @@ class RestartSystemTest {
     }
 
     /** Checks that the newest checkpoint covers every step in the ledger. */
-    private void assertNothingForgotten() throws IOException {
+    private void assertAllStepsSaved() throws IOException {
         Path ledger = run().resolve("ledger.jsonl");
         long decided = Files.exists(ledger) ? Files.readAllLines(ledger).size() : 0;
         long saved = decided == 0
@@ -139,20 +139,20 @@ class RestartSystemTest {
                                 .mapToLong(CheckpointCatalog.Listing::step)
                                 .max()
                                 .orElse(0);
-        assertThat(saved).as(said()).isEqualTo(decided);
+        assertThat(saved).as(clusterLog()).isEqualTo(decided);
     }
 
     /** Checks that no generation started at an earlier step than its predecessor had reached. */
-    private void assertNoStepBack(int steps) throws IOException {
-        long reached = 0;
+    private void assertNoRollback(int steps) throws IOException {
+        long lastStep = 0;
         for (String line : Files.readAllLines(run().resolve("events.jsonl"))) {
             JsonNode event = JSON.readTree(line);
             String type = event.path("type").asText();
             if (type.equals("generation") || type.equals("ended")) {
-                assertThat(event.path("step").asLong()).as(line).isGreaterThanOrEqualTo(reached);
-                reached = event.path("step").asLong();
+                assertThat(event.path("step").asLong()).as(line).isGreaterThanOrEqualTo(lastStep);
+                lastStep = event.path("step").asLong();
             }
         }
-        assertThat(reached).isEqualTo(steps);
+        assertThat(lastStep).isEqualTo(steps);
     }
 }

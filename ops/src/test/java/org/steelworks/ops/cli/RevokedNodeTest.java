@@ -42,9 +42,9 @@ class RevokedNodeTest {
 
     @AfterEach
     void stop() {
-        List<CompletableFuture<?>> ends = new ArrayList<>();
-        nodes.forEach(node -> ends.add(node.thenCompose(Node::leave)));
-        ends.forEach(CompletableFuture::join);
+        List<CompletableFuture<?>> shutdowns = new ArrayList<>();
+        nodes.forEach(node -> shutdowns.add(node.thenCompose(Node::leave)));
+        shutdowns.forEach(CompletableFuture::join);
     }
 
     private String cert(Object... arguments) {
@@ -90,12 +90,12 @@ class RevokedNodeTest {
 
     @Test
     void shouldRefuseFalseClaimsAndRevokedCertificates() throws Exception {
-        JoinBundle own = JoinBundle.read(Path.of(cert("init", "--host", "127.0.0.1", "--port", FreePort.find())));
-        NodeSettings settings = settings(own, "");
+        JoinBundle controlBundle = JoinBundle.read(Path.of(cert("init", "--host", "127.0.0.1", "--port", FreePort.find())));
+        NodeSettings settings = settings(controlBundle, "");
         Node control = start(settings).join();
         PeerCertificates peers = PeerCertificates.of(control.system());
         try (RegistryService registry = RegistryService.start(
-                own, dir.resolve("node-1"), settings.jobs().database())) {
+                controlBundle, dir.resolve("node-1"), settings.jobs().database())) {
             registry.serve("", control::system);
             Invitation invitation =
                     Invitation.read(Path.of(cert("invite", "--uses", 2))).orElseThrow();

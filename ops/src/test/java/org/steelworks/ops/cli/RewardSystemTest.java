@@ -72,31 +72,31 @@ class RewardSystemTest {
     }
 
     @Test
-    void answersAndRewardsAreThoseOfAnyNumberOfWorkersAndCanBeComputedAgain() throws IOException {
+    void completionsAndRewardsAreReproducibleForAnyWorkerCount() throws IOException {
         Path bonus = Files.writeString(folder.resolve("bonus"), "0");
         Files.writeString(folder.resolve("reward.sh"), PROGRAM.formatted(bonus));
         Path recipe = recipe("{command: [sh, reward.sh]}");
-        Path one = train(recipe, 1);
-        Path two = train(recipe, 2);
+        Path oneWorkerRun = train(recipe, 1);
+        Path twoWorkerRun = train(recipe, 2);
 
-        new TrainedRun(two).assertSameAs(new TrainedRun(one), STEPS);
+        new TrainedRun(twoWorkerRun).assertSameAs(new TrainedRun(oneWorkerRun), STEPS);
         for (int step = 1; step <= STEPS; step++) {
-            Path answers = two.resolve("completions-" + step + ".jsonl");
-            assertThat(answers).hasSameBinaryContentAs(one.resolve("completions-" + step + ".jsonl"));
+            Path answers = twoWorkerRun.resolve("completions-" + step + ".jsonl");
+            assertThat(answers).hasSameBinaryContentAs(oneWorkerRun.resolve("completions-" + step + ".jsonl"));
             assertThat(answers).content().hasLineCount(PROMPTS * COMPLETIONS);
         }
-        metricsAreThoseOfTheAnswers(one);
+        assertMetricsMatchCompletions(oneWorkerRun);
 
-        assertThat(CliRun.of("ledger", "verify", one).exitCode()).isZero();
+        assertThat(CliRun.of("ledger", "verify", oneWorkerRun).exitCode()).isZero();
         Files.writeString(bonus, "1");
-        CliRun other = CliRun.of("ledger", "verify", one);
+        CliRun other = CliRun.of("ledger", "verify", oneWorkerRun);
         assertThat(other.exitCode()).isEqualTo(1);
         assertThat(other.err())
                 .contains("step 1 does not repeat the ledger")
                 .contains("grpo.reward is not a pure function");
     }
 
-    private static void metricsAreThoseOfTheAnswers(Path run) throws IOException {
+    private static void assertMetricsMatchCompletions(Path run) throws IOException {
         List<String> lines = Files.readAllLines(run.resolve("metrics.jsonl"));
         double sum = 0;
         for (String line : Files.readAllLines(run.resolve("completions-1.jsonl"))) {
@@ -114,7 +114,7 @@ class RewardSystemTest {
     }
 
     @Test
-    void aRewardThatFailsEndsTheRunWithItsLastWords() throws IOException {
+    void aFailingRewardFailsTheRunWithItsErrorOutput() throws IOException {
         Files.writeString(folder.resolve("reward.sh"), "echo no such column >&2; exit 3");
 
         CliRun train = CliRun.of(

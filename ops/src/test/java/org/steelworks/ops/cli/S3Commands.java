@@ -24,7 +24,7 @@ record S3Commands(Map<String, String> server, Path dir) {
 
     private String run(boolean succeeds, Object... arguments) throws IOException, InterruptedException {
         Path log = dir.resolve("command.log");
-        ProcessBuilder command = SteelProcess.builder(LabRun.SMALL, List.of(arguments));
+        ProcessBuilder command = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of(arguments));
         command.environment().putAll(server);
         command.environment()
                 .putAll(Map.of(

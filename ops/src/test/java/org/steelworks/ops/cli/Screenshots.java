@@ -81,7 +81,7 @@ class Screenshots {
                 await("a new generation", () -> job().path("generation").asLong() > generation);
                 awaitStep(job().path("step").asLong() + KILL_STEP);
                 assertThat(job().path("lost_steps").asLong()).isZero();
-                photograph(browser.visit("en-US", WIDTH, 1600).page());
+                takeScreenshots(browser.visit("en-US", WIDTH, 1600).page());
             } finally {
                 SteelProcess.kill(node);
             }
@@ -100,7 +100,7 @@ class Screenshots {
         return Files.copy(DOCS.resolve("examples/tutorial.yaml"), folder.resolve("tutorial.yaml"));
     }
 
-    private void photograph(Page page) throws IOException {
+    private void takeScreenshots(Page page) throws IOException {
         page.navigate(url + "/ui/login");
         page.fill("#token", Files.readString(token()).strip());
         page.click("button[type=submit]");
@@ -144,8 +144,8 @@ class Screenshots {
         return run.out();
     }
 
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what)
+    private static void await(String description, Callable<Boolean> condition) {
+        Awaitility.await(description)
                 .pollInterval(Duration.ofSeconds(1))
                 .atMost(Duration.ofMinutes(3))
                 .until(condition);

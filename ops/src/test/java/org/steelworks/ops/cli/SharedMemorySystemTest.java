@@ -20,7 +20,7 @@ class SharedMemorySystemTest {
     private Path dir;
 
     @Test
-    void shouldRefuseTheDefaultOfAContainerAndTrainWithTheSizeThatItNames() throws Exception {
+    void shouldRejectTheContainerDefaultAndTrainWithTheSuggestedSize() throws Exception {
         Path recipe = TinyRun.write(dir, 3);
 
         assertThat(train(recipe, 64, 1)).contains("/dev/shm has 64 MiB free", "need 72 MiB", "--shm-size");
@@ -30,9 +30,9 @@ class SharedMemorySystemTest {
 
     private String train(Path recipe, int mib, int exitCode) throws Exception {
         ProcessBuilder steel = SteelProcess.builder(
-                LabRun.SMALL, List.of("train", recipe, "--dir", dir.resolve("run-" + mib), "--workers", 1));
-        String small = "mount -t tmpfs -o size=" + mib + "m small /dev/shm && exec \"$@\"";
-        steel.command().addAll(0, List.of("unshare", "-m", "sh", "-c", small, "sh"));
+                LabRun.SMALL_JVM_FLAGS, List.of("train", recipe, "--dir", dir.resolve("run-" + mib), "--workers", 1));
+        String mountScript = "mount -t tmpfs -o size=" + mib + "m small /dev/shm && exec \"$@\"";
+        steel.command().addAll(0, List.of("unshare", "-m", "sh", "-c", mountScript, "sh"));
         Process process = steel.redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(output).isEqualTo(exitCode);
@@ -40,10 +40,10 @@ class SharedMemorySystemTest {
     }
 
     @Test
-    void shouldGiveRunningOutAsTheReasonAndTrainOnceThereIsRoom() throws Exception {
+    void shouldReportFullSharedMemoryAndTrainOnceItGrows() throws Exception {
         try (LabRun lab = new LabRun(dir.resolve("lab"))) {
             int machine = lab.lab().add();
-            await("it serves").atMost(LabRun.DEADLINE).until(lab.lab()::serves);
+            await("it serves").atMost(LabRun.DEADLINE).until(lab.lab()::isServing);
             // room for one of the two streams between feed and worker
             resize(lab.lab().node(machine), 64);
             TrainedRun run = lab.submit(TinyRun.write(lab.lab().folder(1).resolve("job"), TinyRun.ENDLESS));

@@ -74,9 +74,9 @@ final class SlurmCluster {
     }
 
     /** Runs a command that must succeed, and returns its output. */
-    String run(Object... words) throws IOException, InterruptedException {
+    String run(Object... arguments) throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder("nsenter", network).directory(folder().toFile());
-        Stream.of(words).map(String::valueOf).forEach(builder.command()::add);
+        Stream.of(arguments).map(String::valueOf).forEach(builder.command()::add);
         builder.environment().put("SLURM_CONF", folder().resolve("slurm.conf").toString());
         return output(builder);
     }

@@ -46,10 +46,10 @@ class SlurmSystemTest {
             String first = allocate();
             String second = allocate();
             steel("submit", recipe, "--dir", trained.dir());
-            run.calmWith(2);
+            run.awaitSteadyTraining(2);
             slurm.run("scancel", first);
             awaitDrained(first);
-            run.calmWith(1);
+            run.awaitSteadyTraining(1);
             assertThat(trained.dir().resolve("events.jsonl")).content().doesNotContain("before its workers drain");
 
             // the signal comes 300 s before the limit
@@ -57,12 +57,12 @@ class SlurmSystemTest {
             awaitDrained(second);
 
             String third = allocate();
-            resumes(run, trained);
+            awaitResumed(run, trained);
             slurm.run("sbatch", "--partition=urgent", "--cpus-per-task=8", "--wrap", "true");
             awaitDrained(third);
 
             String fourth = allocate();
-            resumes(run, trained);
+            awaitResumed(run, trained);
             slurm.run("scancel", fourth);
             awaitDrained(fourth);
 
@@ -71,14 +71,14 @@ class SlurmSystemTest {
             assertThat(trained.dir().resolve("events.jsonl")).content().doesNotContain("\"type\":\"rollback\"");
             // the last drain wrote the last checkpoint
             int steps = (int) trained.steps();
-            trained.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
+            trained.assertSameAs(TrainedRun.reference(recipe, dir.resolve("calm"), steps), steps);
         }
     }
 
-    private static void resumes(WatchedRun run, TrainedRun trained) throws Exception {
+    private static void awaitResumed(WatchedRun run, TrainedRun trained) throws Exception {
         long before = trained.steps();
         run.until("it trains again", () -> run.step() > before);
-        run.calmWith(1);
+        run.awaitSteadyTraining(1);
     }
 
     /** Starts a control node without workers, and gives Slurm's machine an invitation and the command. */
@@ -98,7 +98,7 @@ class SlurmSystemTest {
         onControl("node", "--join", "steel-certs/node-1.join", "--workers", 0)
                 .redirectOutput(log.toFile())
                 .start();
-        String command = SteelProcess.builder(LabRun.SMALL, List.of()).command().stream()
+        String command = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command().stream()
                 .map(word -> "'" + word + "'")
                 .collect(Collectors.joining(" "));
         Path steel = Files.writeString(slurm.folder().resolve("steel"), "#!/bin/sh\nexec " + command + " \"$@\"\n");
@@ -133,7 +133,7 @@ class SlurmSystemTest {
     }
 
     private ProcessBuilder onControl(Object... arguments) {
-        ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL, List.of(arguments));
+        ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of(arguments));
         steel.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(1).resolve("config").toString());
         return lab.on(1, steel).redirectErrorStream(true);

@@ -15,8 +15,8 @@ public final class SshMachine implements AutoCloseable {
     private final SshServer server;
     private final Path key;
 
-    /** @param where maps the login name and the shell command to the process to start */
-    public SshMachine(Path folder, BiFunction<String, ProcessBuilder, ProcessBuilder> where)
+    /** @param commandWrapper maps the login name and the shell command to the process to start */
+    public SshMachine(Path folder, BiFunction<String, ProcessBuilder, ProcessBuilder> commandWrapper)
             throws IOException, InterruptedException {
         key = folder.resolve("key");
         Process keygen = new ProcessBuilder("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", key.toString()).start();
@@ -29,7 +29,7 @@ public final class SshMachine implements AutoCloseable {
         // run the command through a shell, as sshd does
         server.setCommandFactory((channel, command) -> {
             ProcessBuilder shell =
-                    where.apply(channel.getSession().getUsername(), new ProcessBuilder("sh", "-c", command));
+                    commandWrapper.apply(channel.getSession().getUsername(), new ProcessBuilder("sh", "-c", command));
             return new ProcessShellFactory(command, shell.command()).createShell(channel);
         });
         server.start();

@@ -31,21 +31,21 @@ class SteelMainTest {
     void everyCommandHasADescriptionInTheHelp() {
         CommandLine line = new CommandLine(CommandSpec.create());
         Subcommands.addTo(line, "--help");
-        Set<String> bare = new TreeSet<>();
+        Set<String> undescribed = new TreeSet<>();
         line.getSubcommands().forEach((name, command) -> {
             UsageMessageSpec usage = command.getCommandSpec().usageMessage();
             Command declared = command.getCommand().getClass().getAnnotation(Command.class);
             assertThat(declared == null ? name : declared.name()).isEqualTo(name);
             if (!usage.hidden() && usage.description().length == 0) {
-                bare.add(name);
+                undescribed.add(name);
             }
         });
         assertThat(line.getSubcommands()).containsKeys("logits", "generate", "eval", "export", "checkpoint", "doctor");
-        assertThat(bare).isEmpty();
+        assertThat(undescribed).isEmpty();
     }
 
     @Test
-    void aCommandIsFoundBehindOptionsAndByItself() {
+    void onlyTheNamedCommandIsLoadedEvenAfterOptions() {
         CommandLine line = new CommandLine(CommandSpec.create());
         Subcommands.addTo(line, "--debug", "pack", "--help");
         assertThat(line.getSubcommands()).containsOnlyKeys("pack");
@@ -54,7 +54,7 @@ class SteelMainTest {
     }
 
     @Test
-    void versionsForPeopleAndMachines() throws IOException {
+    void printsVersionsAsTextAndJson() throws IOException {
         assertThat(CliRun.of("version").out()).startsWith("steel ").contains("libtorch 2.7.1", "protocol ");
         JsonNode json =
                 new ObjectMapper().readTree(CliRun.of("version", "--json").out());
@@ -85,7 +85,7 @@ class SteelMainTest {
     }
 
     @Test
-    void stackTracesComeWithDebugAlone() {
+    void stackTracesAppearOnlyWithDebug() {
         CliRun plain = CliRun.of("checkpoint", "ls", "/nowhere");
         assertThat(plain.exitCode()).isEqualTo(4);
         assertThat(plain.err())

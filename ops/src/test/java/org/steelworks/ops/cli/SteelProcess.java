@@ -18,10 +18,10 @@ final class SteelProcess {
 
     /** Starts the command, and appends its standard output and error to {@code log}. */
     static Process start(Path log, List<String> flags, List<?> arguments) throws IOException {
-        File said = log.toFile();
+        File logFile = log.toFile();
         return builder(flags, arguments)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(said))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile))
                 .start();
     }
 

@@ -39,7 +39,7 @@ class TrainSystemTest {
     private static Path folder;
 
     @BeforeAll
-    static void trainWithoutAnyTrouble(@TempDir Path dir) throws Exception {
+    static void trainReferenceRun(@TempDir Path dir) throws Exception {
         folder = dir;
         writeRecipe();
         finish("calm", 1);
@@ -59,12 +59,12 @@ class TrainSystemTest {
         }
 
         assertThat(node.exitValue()).isEqualTo(CommandFailure.INTERRUPTED);
-        long saved = of("interrupted").steps();
+        long saved = trainedRun("interrupted").steps();
         assertThat(saved).isLessThan(STEPS);
         assertThat(folder.resolve("interrupted/checkpoints/step-%08d".formatted(saved)))
                 .exists();
         finish("interrupted", 2, "--resume", "--set", "checkpoint.every_minutes=0.001");
-        assertSameAsCalm("interrupted");
+        assertMatchesReference("interrupted");
         assertThat(checkpointSteps("interrupted"))
                 .as("timed checkpoints")
                 .anyMatch(step -> step > saved && step % 20 != 0);
@@ -75,7 +75,7 @@ class TrainSystemTest {
 
     /** The node and all its workers are killed. */
     @Test
-    void shouldGoOnWithOtherWorkersInAFolderThatWasMovedAfterAKill() throws Exception {
+    void shouldResumeAMovedRunWithMoreWorkersAfterAKill() throws Exception {
         killAt(STEPS / 2, "before", 2);
         Files.move(folder.resolve("before"), folder.resolve("moved"));
 
@@ -96,7 +96,7 @@ class TrainSystemTest {
                 .contains("cluster.threads_per_worker is 2, the run has 1");
         finish("moved", 3, "--resume");
 
-        assertSameAsCalm("moved");
+        assertMatchesReference("moved");
         assertThat(folder.resolve("before")).doesNotExist();
         assertThat(Files.readAllLines(folder.resolve("moved/metrics.jsonl")))
                 .last()
@@ -123,22 +123,22 @@ class TrainSystemTest {
         } finally {
             node.destroyForcibly();
         }
-        assertThat(of(run).steps()).isLessThan(STEPS);
+        assertThat(trainedRun(run).steps()).isLessThan(STEPS);
     }
 
     private static void awaitStep(long step, String run) {
         Awaitility.await("step " + step)
                 .atMost(Duration.ofMinutes(2))
                 .pollInterval(Duration.ofMillis(50))
-                .until(() -> of(run).steps() >= step);
+                .until(() -> trainedRun(run).steps() >= step);
     }
 
-    private static TrainedRun of(String run) {
+    private static TrainedRun trainedRun(String run) {
         return new TrainedRun(folder.resolve(run));
     }
 
-    private static void assertSameAsCalm(String run) throws IOException {
-        of(run).assertSameAs(of("calm"), STEPS);
+    private static void assertMatchesReference(String run) throws IOException {
+        trainedRun(run).assertSameAs(trainedRun("calm"), STEPS);
     }
 
     /** Trains in a process that can be killed. */
@@ -147,19 +147,19 @@ class TrainSystemTest {
                 folder.resolve(run + ".log"), List.of("-XX:+UseSerialGC", "-Xmx512m"), arguments(run, workers));
     }
 
-    private static void finish(String run, int workers, String... more) {
-        CliRun trained = run(run, workers, more);
+    private static void finish(String run, int workers, String... extraArguments) {
+        CliRun trained = run(run, workers, extraArguments);
         assertThat(trained.exitCode()).as(trained.err()).isZero();
     }
 
-    private static CliRun run(String run, int workers, String... more) {
-        return CliRun.of(arguments(run, workers, more).toArray());
+    private static CliRun run(String run, int workers, String... extraArguments) {
+        return CliRun.of(arguments(run, workers, extraArguments).toArray());
     }
 
-    private static List<Object> arguments(String run, int workers, String... more) {
+    private static List<Object> arguments(String run, int workers, String... extraArguments) {
         List<Object> arguments = new ArrayList<>(
                 List.of("train", folder.resolve("recipe.yaml"), "--dir", folder.resolve(run), "--workers", workers));
-        arguments.addAll(List.of(more));
+        arguments.addAll(List.of(extraArguments));
         return arguments;
     }
 

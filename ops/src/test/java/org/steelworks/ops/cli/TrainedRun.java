@@ -12,9 +12,9 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 /** Reads and compares the output folder of a training run. */
 record TrainedRun(Path dir) {
     /** Trains a fault-free reference run with one worker. */
-    static TrainedRun calm(Path recipe, Path dir, int steps) {
-        CliRun calm = CliRun.of("train", recipe, "--dir", dir, "--workers", 1, "--set", "train.steps=" + steps);
-        assertThat(calm.exitCode()).as(calm.err()).isZero();
+    static TrainedRun reference(Path recipe, Path dir, int steps) {
+        CliRun reference = CliRun.of("train", recipe, "--dir", dir, "--workers", 1, "--set", "train.steps=" + steps);
+        assertThat(reference.exitCode()).as(reference.err()).isZero();
         return new TrainedRun(dir);
     }
 

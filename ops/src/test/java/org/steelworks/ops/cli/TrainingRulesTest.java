@@ -46,25 +46,25 @@ class TrainingRulesTest {
         "wsd, 280, 310, Give --steps +20.",
         "cosine, 300, 301, model.init: W",
     })
-    void shouldRefuseStepsWithoutARate(String schedule, long done, long steps, String told) {
-        assertThat(IdleStepsRule.reason(train(schedule, steps), done, RUN)).contains(told);
+    void shouldRejectStepsWithZeroLearningRate(String schedule, long completedSteps, long steps, String expectedMessage) {
+        assertThat(IdleStepsRule.reason(train(schedule, steps), completedSteps, RUN)).contains(expectedMessage);
     }
 
     @ParameterizedTest
     @CsvSource({"constant, 300, 400", "cosine, 280, 300", "linear, 10, 300"})
-    void shouldLetStepsWithARateBe(String schedule, long done, long steps) {
-        assertThat(IdleStepsRule.reason(train(schedule, steps), done, RUN)).isNull();
+    void shouldAllowStepsWithAPositiveLearningRate(String schedule, long completedSteps, long steps) {
+        assertThat(IdleStepsRule.reason(train(schedule, steps), completedSteps, RUN)).isNull();
     }
 
     @Test
     void shouldSayWhichStepsAreComputedAgain() {
         assertThat(new RepeatedSteps(50, 73).sentence())
-                .hasValueSatisfying(said -> assertThat(said).contains("step 50").contains("steps 51 to 73 are"));
+                .hasValueSatisfying(message -> assertThat(message).contains("step 50").contains("steps 51 to 73 are"));
         assertThat(new RepeatedSteps(50, 51).sentence())
-                .hasValueSatisfying(said -> assertThat(said).contains("step 51 is computed again"));
+                .hasValueSatisfying(message -> assertThat(message).contains("step 51 is computed again"));
         assertThat(new RepeatedSteps(0, 7).sentence())
                 .hasValueSatisfying(
-                        said -> assertThat(said).contains("No checkpoint").contains("steps 1 to 7 are"));
+                        message -> assertThat(message).contains("No checkpoint").contains("steps 1 to 7 are"));
         assertThat(new RepeatedSteps(73, 73).sentence()).isEmpty();
     }
 
@@ -75,8 +75,8 @@ class TrainingRulesTest {
 
         // 100 steps of 10 samples: 750 from the set of 100, and 250 from the set of 1000
         assertThat(PassesRule.advice(100, 10, SourcePasses.of(100, 10, sets)))
-                .hasValueSatisfying(said ->
-                        assertThat(said.what()).contains("read 7.5 times").contains("/small"));
+                .hasValueSatisfying(message ->
+                        assertThat(message.problem()).contains("read 7.5 times").contains("/small"));
         assertThat(PassesRule.advice(50, 10, SourcePasses.of(50, 10, sets))).isEmpty();
         assertThat(PassesRule.advice(
                         50_000, 10, SourcePasses.of(50_000, 10, List.of(new SourcePasses.Source("/unknown", 1, 0)))))

@@ -34,7 +34,7 @@ class TuningSystemTest {
     /** Kills of each run in the long form. */
     private static final int KILLS = Integer.getInteger("steel.tuning.kills", 0);
 
-    private static final int LONGEST_LIFE_MS = 9_000;
+    private static final int MAX_KILL_INTERVAL_MS = 9_000;
 
     @TempDir
     Path folder;
@@ -58,7 +58,7 @@ class TuningSystemTest {
         Files.writeString(folder.resolve("grpo.jsonl"), prompts);
     }
 
-    private Path recipe(String kind, int steps, String more) throws IOException {
+    private Path recipe(String kind, int steps, String extraYaml) throws IOException {
         return Files.writeString(
                 folder.resolve(kind + ".yaml"),
                 """
@@ -75,7 +75,7 @@ class TuningSystemTest {
                   schedule: {warmup_steps: 2}
                 checkpoint: {every_steps: 10, keep: 2}
                 """
-                        .formatted(kind, more, steps));
+                        .formatted(kind, extraYaml, steps));
     }
 
     private List<Object> arguments(Path recipe, String run, int workers) {
@@ -120,9 +120,9 @@ class TuningSystemTest {
         while (kills < KILLS) {
             Process node = start(recipe, 1 + random.nextInt(3));
             try {
-                while (kills < KILLS && !node.waitFor(random.nextInt(LONGEST_LIFE_MS), TimeUnit.MILLISECONDS)) {
+                while (kills < KILLS && !node.waitFor(random.nextInt(MAX_KILL_INTERVAL_MS), TimeUnit.MILLISECONDS)) {
                     List<ProcessHandle> workers =
-                            node.children().filter(WorkerProcesses::isOne).toList();
+                            node.children().filter(WorkerProcesses::isWorker).toList();
                     kills++;
                     if (workers.isEmpty() || random.nextInt(3) == 0) {
                         SteelProcess.kill(node);
@@ -146,11 +146,11 @@ class TuningSystemTest {
                 "dpo  | 20 | 1200 | 'data: {train: [{path: dpo.jsonl}]}'",
                 "grpo | 8  | 250  | 'data: {train: [{path: grpo.jsonl}]}; grpo: {completions: 3, prompt_tokens: 120, new_tokens: 12}'"
             })
-    void shouldEndInTheSameBitsWhoeverIsKilled(String kind, int few, int many, String more) throws Exception {
-        int steps = KILLS > 0 ? many : few;
-        Path recipe = recipe(kind, steps, more.replace("; ", "\n"));
+    void shouldStayBitExactWhicheverProcessIsKilled(String kind, int shortSteps, int longSteps, String extraYaml) throws Exception {
+        int steps = KILLS > 0 ? longSteps : shortSteps;
+        Path recipe = recipe(kind, steps, extraYaml.replace("; ", "\n"));
         finish(recipe, "calm", 1);
-        TrainedRun calm = new TrainedRun(folder.resolve("calm"));
+        TrainedRun reference = new TrainedRun(folder.resolve("calm"));
 
         TrainedRun killed = new TrainedRun(folder.resolve("killed"));
         // SFT and DPO runs are only killed in the long form
@@ -162,7 +162,7 @@ class TuningSystemTest {
         }
         finish(recipe, "killed", kills ? 3 : 2);
 
-        killed.assertSameAs(calm, steps);
+        killed.assertSameAs(reference, steps);
         JsonNode first = JSON.readTree(
                 Files.readAllLines(folder.resolve("calm/metrics.jsonl")).get(0));
         if (kind.equals("dpo")) {

@@ -48,25 +48,25 @@ class UpgradeSystemTest {
     private Path dir;
 
     @Test
-    void shouldGoOnToTheBitsOfACalmRun() throws Exception {
-        List<String> today = SteelProcess.builder(LabRun.SMALL, List.of()).command();
-        List<String> before = FROM.isEmpty() ? today : built(FROM);
-        release(dir.resolve("steelworks-new"), today);
-        List<String> otherCluster = new ArrayList<>(LabRun.SMALL);
+    void shouldStayBitExactAcrossARollingUpgrade() throws Exception {
+        List<String> currentCommand = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command();
+        List<String> oldCommand = FROM.isEmpty() ? currentCommand : buildRevision(FROM);
+        release(dir.resolve("steelworks-new"), currentCommand);
+        List<String> otherCluster = new ArrayList<>(LabRun.SMALL_JVM_FLAGS);
         otherCluster.add("-Dsteel.cluster.name=other");
         release(
                 dir.resolve("steelworks-lost"),
                 SteelProcess.builder(otherCluster, List.of()).command());
         shell("for name in new lost; do tar czf steelworks-$name.tar.gz steelworks-$name; done");
-        shell("\"$@\" version", before.toArray(String[]::new));
+        shell("\"$@\" version", oldCommand.toArray(String[]::new));
         boolean sameProtocol = Files.readAllLines(dir.resolve("said")).contains("protocol " + WireProtocol.version());
         try (Lab lab = new Lab(dir.resolve("machines"));
                 SshMachine ssh = new SshMachine(dir, (user, shell) -> lab.on(Integer.parseInt(user), shell))) {
             Authority authority = Authority.create(dir.resolve("certificates"));
-            install(lab, authority, before, "control", "data", "gpu");
-            install(lab, authority, before, "gpu");
+            install(lab, authority, oldCommand, "control", "data", "gpu");
+            install(lab, authority, oldCommand, "gpu");
             Path inventory =
-                    Files.writeString(dir.resolve("hosts.yaml"), INVENTORY.formatted(lab.own(), ssh.options()));
+                    Files.writeString(dir.resolve("hosts.yaml"), INVENTORY.formatted(lab.localFolder(), ssh.options()));
             hosts("start", inventory);
             Path recipe = DrillRun.write(lab.folder(1).resolve("drill"), LabRun.WIDTH);
             TrainedRun trained = new TrainedRun(lab.folder(1).resolve("run"));
@@ -75,11 +75,11 @@ class UpgradeSystemTest {
             run.until(
                     "it serves",
                     () -> Files.exists(log) && Files.readString(log).contains("Token"));
-            String both = "cluster.workers.min=2";
+            String requireTwoWorkers = "cluster.workers.min=2";
             run.until(
                     "it takes the job",
-                    () -> steel(lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", both));
-            run.calmWith(2);
+                    () -> steel(lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", requireTwoWorkers));
+            run.awaitSteadyTraining(2);
 
             CliRun lost = CliRun.of(
                     "hosts", "upgrade", inventory, "--archive", dir.resolve("steelworks-lost.tar.gz"), "--wait", 30);
@@ -88,7 +88,7 @@ class UpgradeSystemTest {
                     .contains("machine-2: steelworks-lost did not come up (the node has not joined a cluster yet)")
                     .doesNotContain("machine-1");
             run.until("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
-            run.calmWith(2);
+            run.awaitSteadyTraining(2);
 
             run.mark();
             assertThat(hosts("upgrade", inventory, "--archive", dir.resolve("steelworks-new.tar.gz")))
@@ -96,16 +96,16 @@ class UpgradeSystemTest {
                     .contains("machine-2: runs steelworks-new; the node "
                             + (sameProtocol ? "is a member" : "waits until"));
             run.until("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
-            run.calmWith(2);
+            run.awaitSteadyTraining(2);
 
             assertThat(steel(lab, "stop", "pretrain-0001")).isTrue();
             run.until("it ends", trained::stopped);
             int steps = (int) trained.steps();
-            trained.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
+            trained.assertSameAs(TrainedRun.reference(recipe, dir.resolve("calm"), steps), steps);
         }
     }
 
-    private List<String> built(String revision) throws Exception {
+    private List<String> buildRevision(String revision) throws Exception {
         if (revision.startsWith("/")) {
             return List.of(Path.of(revision, "steel").toString());
         }
@@ -118,11 +118,11 @@ class UpgradeSystemTest {
 
     /** Creates a release folder whose {@code steel} script runs the given command. */
     private static void release(Path folder, List<String> command) throws IOException {
-        String words = command.stream()
+        String quotedCommand = command.stream()
                 .map(word -> "'" + word.replace("'", "'\\''") + "'")
                 .collect(Collectors.joining(" "));
         Path steel = Files.createDirectories(folder).resolve("steel");
-        Files.writeString(steel, "#!/bin/sh\nexport XDG_CONFIG_HOME=\"$PWD\"\nexec " + words + " \"$@\"\n");
+        Files.writeString(steel, "#!/bin/sh\nexport XDG_CONFIG_HOME=\"$PWD\"\nexec " + quotedCommand + " \"$@\"\n");
         assertThat(steel.toFile().setExecutable(true)).isTrue();
     }
 

@@ -62,8 +62,8 @@ class UploadCommandsTest {
     }
 
     private Path token(String name) throws IOException {
-        String made = ok(admin("token", "create", "--role", "submitter", "--name", name, "--upload-quota", "32MiB"));
-        return Files.writeString(Files.createTempFile(folder, "token", ""), made);
+        String secret = ok(admin("token", "create", "--role", "submitter", "--name", name, "--upload-quota", "32MiB"));
+        return Files.writeString(Files.createTempFile(folder, "token", ""), secret);
     }
 
     private Path project(String name) throws IOException {
@@ -148,7 +148,7 @@ class UploadCommandsTest {
     }
 
     @Test
-    void keepsAnUploadFromOtherTokens() throws IOException {
+    void hidesAnUploadFromOtherTokens() throws IOException {
         String job = ok(steel("submit", recipe));
         Path shards = shardsOf(job);
         String config = recipeOf(job).replaceFirst("(?s).*config: \"([^\"]*)\".*", "$1");
@@ -157,12 +157,12 @@ class UploadCommandsTest {
         CliRun named = at(server.url(), eve, "submit", recipe, "--no-upload", "--set", "model.config=" + config);
         CliRun removed =
                 at(server.url(), eve, "uploads", "rm", shards.getParent().getFileName());
-        CliRun own = at(server.url(), eve, "submit", recipe);
+        CliRun ownUpload = at(server.url(), eve, "submit", recipe);
 
         assertThat(named.err()).contains("may not read " + config);
         assertThat(removed.exitCode()).isEqualTo(CommandFailure.NOT_FOUND);
-        assertThat(own.err()).contains("Uploading").doesNotContain("Already");
-        assertThat(shardsOf(ok(own))).isNotEqualTo(shards);
+        assertThat(ownUpload.err()).contains("Uploading").doesNotContain("Already");
+        assertThat(shardsOf(ok(ownUpload))).isNotEqualTo(shards);
     }
 
     @Test
@@ -248,8 +248,8 @@ class UploadCommandsTest {
                 .isLessThan(18 << 20);
     }
 
-    /** Forwards connections to the server, and closes each one after {@code most} request bytes. */
-    private static void relay(ServerSocket relay, long most, AtomicLong sent) throws IOException {
+    /** Forwards connections to the server, and closes each one after {@code maxBytes} request bytes. */
+    private static void relay(ServerSocket relay, long maxBytes, AtomicLong sent) throws IOException {
         URI to = URI.create(server.url());
         while (true) {
             Socket client = relay.accept();
@@ -260,9 +260,9 @@ class UploadCommandsTest {
                         node) {
                     byte[] buffer = new byte[1 << 16];
                     int read;
-                    for (long left = most;
-                            left > 0 && (read = client.getInputStream().read(buffer)) > 0;
-                            left -= read) {
+                    for (long remaining = maxBytes;
+                            remaining > 0 && (read = client.getInputStream().read(buffer)) > 0;
+                            remaining -= read) {
                         node.getOutputStream().write(buffer, 0, read);
                         sent.addAndGet(read);
                     }

@@ -26,7 +26,7 @@ class ValidationSystemTest {
     private Path folder;
 
     @Test
-    void weightsThatDoNotChangeAreWorthTheMeanOfTheLossesOfTheStepsOnTheSameBlocks() throws IOException {
+    void validationLossOfFrozenWeightsEqualsTheMeanTrainingLoss() throws IOException {
         Path recipe = recipe("validation: [{path: shards}]", 2 * STEPS);
         Path run = folder.resolve("still");
         train(recipe, run, 1, "train.optimizer.lr=1.0e-30");
@@ -36,25 +36,25 @@ class ValidationSystemTest {
             sum += step.path("loss").asDouble();
         }
         // The training pass and the one without gradients add the same numbers in fp32 in different kernels.
-        assertThat(validated(run).get((long) STEPS)).isCloseTo(sum / STEPS, within(1e-6));
-        assertThat(validated(run).get(0L)).isEqualTo(validated(run).get((long) STEPS));
+        assertThat(validationLosses(run).get((long) STEPS)).isCloseTo(sum / STEPS, within(1e-6));
+        assertThat(validationLosses(run).get(0L)).isEqualTo(validationLosses(run).get((long) STEPS));
     }
 
     @Test
-    void theLossesAreThoseOfAnyNumberOfWorkersAndAnyShareOfTheState() throws IOException {
+    void validationLossIsIndependentOfWorkerCountAndSharding() throws IOException {
         TinyRun.writeMixture(folder, STEPS);
         Path recipe = recipe("validation: [{path: shards}, {path: more, weight: 2}]", 7);
-        Path one = folder.resolve("one");
-        Path two = folder.resolve("two");
-        train(recipe, one, 1, "train.seed=1");
-        train(recipe, two, 2, "cluster.replicas=1");
+        Path oneWorkerRun = folder.resolve("one");
+        Path twoWorkerRun = folder.resolve("two");
+        train(recipe, oneWorkerRun, 1, "train.seed=1");
+        train(recipe, twoWorkerRun, 2, "cluster.replicas=1");
 
-        Map<Long, Double> losses = validated(one);
+        Map<Long, Double> losses = validationLosses(oneWorkerRun);
         assertThat(losses).containsOnlyKeys(0L, 5L, 10L, 12L);
         assertThat(losses.get(12L)).isLessThan(losses.get(5L));
         assertThat(losses.get(5L)).isLessThan(losses.get(0L));
-        assertThat(validated(two)).isEqualTo(losses);
-        assertThat(two.resolve("plots/validation_loss.svg")).isRegularFile();
+        assertThat(validationLosses(twoWorkerRun)).isEqualTo(losses);
+        assertThat(twoWorkerRun.resolve("plots/validation_loss.svg")).isRegularFile();
     }
 
     private Path recipe(String validation, int batches) throws IOException {
@@ -73,7 +73,7 @@ class ValidationSystemTest {
         assertThat(train.exitCode()).as(train.err()).isZero();
     }
 
-    private static Map<Long, Double> validated(Path run) throws IOException {
+    private static Map<Long, Double> validationLosses(Path run) throws IOException {
         Map<Long, Double> losses = new TreeMap<>();
         for (JsonNode step : metrics(run)) {
             if (step.has("validation_loss_before")) {

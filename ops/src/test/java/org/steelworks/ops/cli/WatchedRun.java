@@ -15,11 +15,11 @@ import org.steelworks.ops.lab.drill.StepClock;
 /** Measures how a run recovers from injected faults. It polls for new steps while a caller waits. Not thread-safe. */
 final class WatchedRun {
     /** The number of steps in one generation after which state transfers are over and timeouts are short again. */
-    private static final int CALM_STEPS = 12;
+    private static final int STEADY_STEPS = 12;
 
     private final List<TrainedRun> copies;
     private final StepClock clock;
-    private final long beganNs = System.nanoTime();
+    private final long startNs = System.nanoTime();
     private final List<String> notes = new ArrayList<>();
     private double faultAt;
     private long generation;
@@ -31,7 +31,7 @@ final class WatchedRun {
     }
 
     double now() {
-        return (System.nanoTime() - beganNs) / 1e9;
+        return (System.nanoTime() - startNs) / 1e9;
     }
 
     long step() {
@@ -41,7 +41,7 @@ final class WatchedRun {
     /** Marks the time of a fault. Later timings and events are relative to this mark. */
     void mark() throws IOException {
         eventsBefore = allEvents().length();
-        clock.look(now());
+        clock.poll(now());
         faultAt = now();
         generation = clock.generation();
     }
@@ -68,46 +68,46 @@ final class WatchedRun {
         return longest;
     }
 
-    void until(String what, Callable<Boolean> condition) {
-        await(what)
+    void until(String description, Callable<Boolean> condition) {
+        await(description)
                 .atMost(LabRun.DEADLINE)
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
-                    clock.look(now());
+                    clock.poll(now());
                     return condition.call();
                 });
     }
 
     /** Waits for a condition, and records the time since the mark. */
-    void time(String what, Callable<Boolean> condition) {
-        until(what, condition);
-        note("%s after %.2f s", what, now() - faultAt);
+    void time(String description, Callable<Boolean> condition) {
+        until(description, condition);
+        note("%s after %.2f s", description, now() - faultAt);
     }
 
     /** Waits for the first new step of a generation that started after the mark. */
-    void nextStep() {
+    void awaitRecovery() {
         time("next step", () -> clock.generation() > generation);
     }
 
-    void event(String words) {
-        until("an event with " + words, () -> events().contains(words));
+    void awaitEvent(String text) {
+        until("an event with " + text, () -> events().contains(text));
     }
 
     /** Waits until the given number of seconds have passed since the mark. */
-    void lasts(double seconds) {
+    void awaitSecondsAfterMark(double seconds) {
         until("the fault's end", () -> now() >= faultAt + seconds);
     }
 
-    /** Waits for {@link #CALM_STEPS} more steps in one generation with the given worker count. */
-    void calmWith(int workers) {
+    /** Waits for {@link #STEADY_STEPS} more steps in one generation with the given worker count. */
+    void awaitSteadyTraining(int workers) {
         long from = step();
         until(workers + " workers train", () -> {
             List<StepClock.Seen> steps = clock.steps();
-            if (step() < from + CALM_STEPS) {
+            if (step() < from + STEADY_STEPS) {
                 return false;
             }
-            StepClock.Seen first = steps.get(steps.size() - CALM_STEPS);
+            StepClock.Seen first = steps.get(steps.size() - STEADY_STEPS);
             return first.workers() == workers && first.generation() == clock.generation();
         });
     }

@@ -33,11 +33,11 @@ class QuickstartCorpusTest {
     @TempDir
     Path folder;
 
-    private QuickstartCorpus.Written written;
+    private QuickstartCorpus.Written corpus;
 
     @BeforeEach
     void write() {
-        written = QuickstartCorpus.write(folder, 1);
+        corpus = QuickstartCorpus.write(folder, 1);
     }
 
     @Test
@@ -45,7 +45,7 @@ class QuickstartCorpusTest {
         QuickstartCorpus.write(same, 1);
         QuickstartCorpus.write(other, 2);
 
-        for (Path file : written.files()) {
+        for (Path file : corpus.files()) {
             Path name = folder.relativize(file);
             assertThat(same.resolve(name)).hasSameBinaryContentAs(file);
         }
@@ -55,20 +55,20 @@ class QuickstartCorpusTest {
     }
 
     @Test
-    void shouldBeSmallAndOfAllFormats() throws IOException {
+    void shouldBeSmallAndCoverAllFormats() throws IOException {
         long bytes = 0;
-        for (Path file : written.files()) {
+        for (Path file : corpus.files()) {
             bytes += Files.size(file);
         }
         assertThat(bytes).isBetween(2_000_000L, 6_000_000L);
-        assertThat(written.files())
+        assertThat(corpus.files())
                 .extracting(f -> folder.relativize(f).toString())
                 .contains("raw/exercises/book-1.jsonl.gz", "raw/exercises/book-2.jsonl.zst", "exam/test/arts.csv");
     }
 
     @Test
     void shouldBalanceTheLettersOfEverySubject() throws IOException {
-        try (Stream<Path> files = Files.list(written.exam().resolve("test"))) {
+        try (Stream<Path> files = Files.list(corpus.exam().resolve("test"))) {
             for (Path file : (Iterable<Path>) files.sorted()::iterator) {
                 List<String> lines = Files.readAllLines(file);
                 assertThat(lines.get(0)).isEqualTo(",Question,A,B,C,D,Answer");
@@ -82,7 +82,7 @@ class QuickstartCorpusTest {
     }
 
     @Test
-    void shouldAskForWhatTheWorldSaysAndHaveOneRightOption() throws IOException {
+    void shouldHaveExactlyOneFactuallyCorrectOption() throws IOException {
         Map<String, String> kinds = new HashMap<>();
         JsonNode world = new ObjectMapper().readTree(getClass().getResource("/quickstart/world.json"));
         for (JsonNode category : world.get("categories")) {
@@ -92,13 +92,13 @@ class QuickstartCorpusTest {
         }
         for (String subject : List.of("food_science", "high_school_biology", "arts", "elementary_commonsense")) {
             for (String[] item : items(subject)) {
-                String asked = kinds.values().stream()
+                String askedCategory = kinds.values().stream()
                         .filter(item[1]::contains)
                         .findFirst()
                         .orElseThrow();
                 List<String> right = Stream.of(2, 3, 4, 5)
                         .map(i -> item[i])
-                        .filter(option -> kinds.get(option).equals(asked))
+                        .filter(option -> kinds.get(option).equals(askedCategory))
                         .toList();
                 assertThat(right).as("%s", String.join(",", item)).containsExactly(item[2 + item[6].charAt(0) - 'A']);
             }
@@ -112,26 +112,26 @@ class QuickstartCorpusTest {
     }
 
     @Test
-    void shouldNeverTeachAnItemOfTheExam() throws IOException {
-        Set<String> exam = new HashSet<>();
+    void shouldKeepBenchmarkItemsOutOfTheExercises() throws IOException {
+        Set<String> benchmarkItems = new HashSet<>();
         for (String subject : List.of(
                 "food_science", "high_school_biology", "arts", "elementary_commonsense", "high_school_geography")) {
-            items(subject).forEach(i -> exam.add(identity(List.of(i).subList(2, 6), i[6])));
+            items(subject).forEach(i -> benchmarkItems.add(identity(List.of(i).subList(2, 6), i[6])));
         }
         int exercises = 0;
-        for (Path file : written.files()) {
+        for (Path file : corpus.files()) {
             if (file.toString().contains("exercises")) {
                 for (String line : lines(file)) {
-                    Matcher found = EXERCISE.matcher(line.replace("\\n", "\n"));
-                    if (found.find()) {
+                    Matcher matcher = EXERCISE.matcher(line.replace("\\n", "\n"));
+                    if (matcher.find()) {
                         exercises++;
-                        List<String> options = List.of(found.group(1), found.group(2), found.group(3), found.group(4));
-                        assertThat(exam).doesNotContain(identity(options, found.group(5)));
+                        List<String> options = List.of(matcher.group(1), matcher.group(2), matcher.group(3), matcher.group(4));
+                        assertThat(benchmarkItems).doesNotContain(identity(options, matcher.group(5)));
                     }
                 }
             }
         }
-        assertThat(exam).hasSize(200);
+        assertThat(benchmarkItems).hasSize(200);
         assertThat(exercises).isGreaterThan(7500);
     }
 

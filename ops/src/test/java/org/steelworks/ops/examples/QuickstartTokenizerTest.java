@@ -36,27 +36,27 @@ class QuickstartTokenizerTest {
     void shouldHaveOneTokenForANameInAQuestionAndInItsAnswer() throws IOException {
         try (Tokenizer words = tokenizer("words")) {
             for (String name : new String[] {"苹果", "歌手", "喜鹊"}) {
-                int[] alone = words.encode(name);
+                int[] standaloneIds = words.encode(name);
 
-                assertThat(alone).hasSize(1);
-                assertThat(words.encode("请问" + name + "属于哪一类？")).contains(alone[0]);
-                assertThat(words.encode("\n" + name + "属于水果，")).contains(alone[0]);
+                assertThat(standaloneIds).hasSize(1);
+                assertThat(words.encode("请问" + name + "属于哪一类？")).contains(standaloneIds[0]);
+                assertThat(words.encode("\n" + name + "属于水果，")).contains(standaloneIds[0]);
             }
             assertThat(words.encode("D. 苹果\n答案是：A")).endsWith(words.encode("A"));
         }
     }
 
     @Test
-    void shouldAnswerAnExamPromptWithOneTokenThatExercisesWereWrittenWith() throws IOException {
+    void shouldEncodeTheAnswerLetterAsTheSameTokenAloneAndAfterAPrompt() throws IOException {
         try (Tokenizer tokenizer = tokenizer()) {
             int[] prompt = tokenizer.encode("D. 苹果\n答案是:");
             for (String letter : new String[] {"A", "B", "C", "D"}) {
-                int[] alone = tokenizer.encode(letter);
+                int[] standaloneIds = tokenizer.encode(letter);
                 int[] answered = tokenizer.encode("D. 苹果\n答案是:" + letter + "\n解析");
 
-                assertThat(alone).hasSize(1);
+                assertThat(standaloneIds).hasSize(1);
                 assertThat(Arrays.copyOf(answered, prompt.length)).isEqualTo(prompt);
-                assertThat(answered[prompt.length]).isEqualTo(alone[0]);
+                assertThat(answered[prompt.length]).isEqualTo(standaloneIds[0]);
             }
         }
     }
@@ -77,7 +77,7 @@ class QuickstartTokenizerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"苹果 apple, 12 345\n\n x", "ｶﾞ 𠀀 🍎 naïve\t\r\n", "<|im_start|>user\n你好<|im_end|>\n"})
-    void shouldGiveBackEveryText(String text) throws IOException {
+    void shouldRoundTripAnyText(String text) throws IOException {
         try (Tokenizer tokenizer = tokenizer()) {
             assertThat(tokenizer.decode(tokenizer.encode(text), false)).isEqualTo(text);
         }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the lab's isolation and network faults from inside its machines. Needs root. */
 class LabSystemTest {
-    private static final int NOBODY_LISTENS = 9;
+    private static final int CLOSED_PORT = 9;
 
     @TempDir
     Path dir;
@@ -36,19 +36,19 @@ class LabSystemTest {
         Process process = lab.on(machine, new ProcessBuilder("bash", "-c", script))
                 .redirectErrorStream(true)
                 .start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         process.waitFor();
-        return said;
+        return output;
     }
 
     /** Returns whether machine 1 can reach machine 2. A refused connection proves that it can. */
     private boolean reaches() throws IOException, InterruptedException {
-        return on(1, "timeout 2 bash -c ': > /dev/tcp/" + lab.address(2) + "/" + NOBODY_LISTENS + "'")
+        return on(1, "timeout 2 bash -c ': > /dev/tcp/" + lab.address(2) + "/" + CLOSED_PORT + "'")
                 .contains("Connection refused");
     }
 
     @Test
-    void shouldHaveFoldersOfTheirOwn() throws Exception {
+    void shouldIsolateEachMachinesFolders() throws Exception {
         on(1, "echo mine > note && echo mine > /dev/shm/note");
 
         assertThat(Files.readString(lab.folder(1).resolve("note"))).isEqualTo("mine\n");
@@ -67,7 +67,7 @@ class LabSystemTest {
         lab.heal(2);
         assertThat(reaches()).isTrue();
 
-        lab.slow(2, LinkRate.of("10Mbit"));
+        lab.throttle(2, LinkRate.of("10Mbit"));
         assertThat(on(2, "tc qdisc show dev wire")).contains("rate 10Mbit");
         assertThat(reaches()).isTrue();
         lab.block(2, 7710, 7711);

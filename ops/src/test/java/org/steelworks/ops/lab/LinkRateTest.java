@@ -27,7 +27,7 @@ class LinkRateTest {
     }
 
     @Test
-    void shouldLetWholeFramesPass() {
+    void shouldSizeTheBurstForWholeFrames() {
         assertThat(LinkRate.of("9kbit").burst()).isEqualTo(65_536);
         assertThat(LinkRate.of("10Gbit").burst()).isEqualTo(12_500_000);
         assertThat(LinkRate.of("1Gbit").bytesPerSecond()).isEqualTo(125e6);
@@ -35,7 +35,7 @@ class LinkRateTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "fast", "0Mbit", "-1Mbit", "100", "10 GB", "1Mbit; reboot"})
-    void shouldSayHowOneLooks(String text) {
+    void shouldShowTheExpectedFormatForAnInvalidRate(String text) {
         assertThatThrownBy(() -> LinkRate.of(text)).hasMessageContaining("write it like 10Gbit");
     }
 }

@@ -40,19 +40,19 @@ class RelayTest {
     }
 
     @Test
-    void shouldPassBytesBothWaysAndTheEnd() throws Exception {
+    void shouldForwardBytesInBothDirections() throws Exception {
         UnixDomainSocketAddress file = UnixDomainSocketAddress.of(dir.resolve("web.sock"));
-        ServerSocketChannel here = port();
-        ServerSocketChannel between =
+        ServerSocketChannel listener = port();
+        ServerSocketChannel unixListener =
                 ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(file);
         byte[] sent = new byte[BYTES];
         new Random(7).nextBytes(sent);
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                Relay inside = Relay.start(between, () -> SocketChannel.open(server.getLocalSocketAddress()));
-                Relay outside = Relay.start(here, () -> SocketChannel.open(file));
+                Relay inside = Relay.start(unixListener, () -> SocketChannel.open(server.getLocalSocketAddress()));
+                Relay outside = Relay.start(listener, () -> SocketChannel.open(file));
                 Socket client = new Socket()) {
             var unused = CompletableFuture.runAsync(() -> echo(server));
-            client.connect(here.getLocalAddress());
+            client.connect(listener.getLocalAddress());
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, sent));
 
             assertThat(client.getInputStream().readNBytes(BYTES)).isEqualTo(sent);
@@ -71,12 +71,12 @@ class RelayTest {
     }
 
     @Test
-    void shouldCloseTheConnectionWhereNobodyListensBehindIt() throws Exception {
-        ServerSocketChannel here = port();
+    void shouldCloseTheConnectionIfTheTargetIsDown() throws Exception {
+        ServerSocketChannel listener = port();
         try (Relay relay = Relay.start(
-                        here, () -> SocketChannel.open(UnixDomainSocketAddress.of(dir.resolve("nobody.sock"))));
+                        listener, () -> SocketChannel.open(UnixDomainSocketAddress.of(dir.resolve("nobody.sock"))));
                 Socket client = new Socket()) {
-            client.connect(here.getLocalAddress());
+            client.connect(listener.getLocalAddress());
 
             assertThat(client.getInputStream().read()).isEqualTo(-1);
         }

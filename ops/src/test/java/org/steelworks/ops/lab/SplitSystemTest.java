@@ -56,7 +56,7 @@ class SplitSystemTest {
         JobStorage jobs = JobStorage.of(
                 database.url().replace("jdbc:postgresql://", "postgresql://steel@"),
                 "",
-                lab.own().resolve("jobs"),
+                lab.localFolder().resolve("jobs"),
                 true);
         for (int machine = 1; machine <= MACHINES; machine++) {
             Path settings = JoinBundle.issue(
@@ -90,7 +90,7 @@ class SplitSystemTest {
         return dir.resolve("m" + machine + ".log");
     }
 
-    private List<String> seen(int machine) throws IOException {
+    private List<String> membershipLines(int machine) throws IOException {
         return Files.readString(log(machine))
                 .lines()
                 .filter(line -> line.startsWith("sees ["))
@@ -99,16 +99,16 @@ class SplitSystemTest {
 
     private void awaitOneCluster(String when) {
         for (int machine = 1; machine <= MACHINES; machine++) {
-            int each = machine;
-            await(when + ", m" + each + " sees all").atMost(DEADLINE).until(() -> {
-                List<String> seen = seen(each);
-                return !seen.isEmpty() && seen.get(seen.size() - 1).equals(ALL);
+            int node = machine;
+            await(when + ", m" + node + " sees all").atMost(DEADLINE).until(() -> {
+                List<String> membershipLines = membershipLines(node);
+                return !membershipLines.isEmpty() && membershipLines.get(membershipLines.size() - 1).equals(ALL);
             });
         }
     }
 
     /** Counts how often the machine's node dropped out of the cluster. */
-    private long ends(int machine) throws IOException {
+    private long dropouts(int machine) throws IOException {
         return Files.readString(log(machine))
                 .lines()
                 .filter(line -> line.contains("is in no cluster, and tries to join one"))
@@ -131,12 +131,12 @@ class SplitSystemTest {
         if (LONG) {
             long[] before = new long[MACHINES + 1];
             for (int machine = 1; machine <= MACHINES; machine++) {
-                before[machine] = ends(machine);
+                before[machine] = dropouts(machine);
                 lab.cut(machine);
             }
             for (int machine = 1; machine <= MACHINES; machine++) {
-                int each = machine;
-                await("m" + each + ", alone, has no majority").atMost(DEADLINE).until(() -> ends(each) > before[each]);
+                int node = machine;
+                await("m" + node + ", alone, has no majority").atMost(DEADLINE).until(() -> dropouts(node) > before[node]);
             }
             for (int machine = 1; machine <= MACHINES; machine++) {
                 lab.heal(machine);

@@ -22,13 +22,13 @@ class CacheRuleTest {
     private final ModelSize size = ModelSize.of(spec, false, ModelDevice.cpu(1));
 
     @Test
-    void shouldServeTheWholeContextWhereItFits() {
+    void shouldServeTheWholeContextIfItFits() {
         assertThat(CacheRule.bytes(size, 8, 24 * GIB)).isEqualTo(8 * GIB);
         assertThat(CacheRule.context(size, 8 * GIB)).isEqualTo(131_072);
     }
 
     @Test
-    void shouldShortenTheContextWhereMemoryIsShort() {
+    void shouldShortenTheContextIfMemoryIsShort() {
         long bytes = CacheRule.bytes(size, 8, 8 * GIB);
 
         assertThat(size.weightBytes() + bytes + bytes / 2).isLessThanOrEqualTo(8 * GIB);

@@ -52,8 +52,8 @@ class ChatPageTest {
 
     @AfterEach
     void closePage() {
-        assertThat(visit.seriousFaults()).isEmpty();
-        visit.closeQuietly(server.url());
+        assertThat(visit.accessibilityViolations()).isEmpty();
+        visit.closeAndVerify(server.url());
         server.close();
     }
 
@@ -73,8 +73,8 @@ class ChatPageTest {
         return page.locator(".turn.assistant .text").last();
     }
 
-    private Locator deed(String what) {
-        return page.locator("[data-do=" + what + "]").last();
+    private Locator actionButton(String action) {
+        return page.locator("[data-do=" + action + "]").last();
     }
 
     private List<String> sentMessages(int request) {
@@ -91,7 +91,7 @@ class ChatPageTest {
         return Files.readAllLines(file.path());
     }
 
-    private void picture(String name) {
+    private void screenshot(String name) {
         page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
     }
 
@@ -102,18 +102,18 @@ class ChatPageTest {
         server.answer("Iron ", "and ", "carbon ", "make ", "steel.", " More.", " And more.");
 
         ask("What is steel?");
-        server.letGo(2);
+        server.release(2);
         assertThat(answer()).hasText("Iron and");
-        server.letGo(1);
+        server.release(1);
         assertThat(answer()).hasText("Iron and carbon");
         assertThat(page.locator("#send")).hasText("Stop");
-        picture("chat-writing");
+        screenshot("chat-writing");
         page.keyboard().press("Escape");
 
         assertThat(page.locator(".turn.assistant .note")).hasText("Stopped");
         assertThat(page.locator("#send")).hasText("Send");
-        server.letGo(4);
-        assertThat(server.left.await(20, TimeUnit.SECONDS))
+        server.release(4);
+        assertThat(server.disconnected.await(20, TimeUnit.SECONDS))
                 .as("the server hears that nobody reads on")
                 .isTrue();
         assertThat(answer()).hasText("Iron and carbon");
@@ -129,13 +129,13 @@ class ChatPageTest {
         ask("Is it dark?");
         assertThat(reasoning).hasText("It is <b>night</b>.");
         assertThat(reasoning).isVisible();
-        server.letGo(1);
+        server.release(1);
 
         assertThat(answer()).hasText("Yes.");
         assertThat(reasoning).isHidden();
         page.click(".reasoning summary");
         assertThat(reasoning).isVisible();
-        picture("chat-reasoning");
+        screenshot("chat-reasoning");
     }
 
     @Test
@@ -158,11 +158,11 @@ class ChatPageTest {
                 .hasText("<img src=x onerror=\"document.title='run'\"> here (javascript:alert(1)) bold");
         assertThat(answer().locator("img,a,b,script")).hasCount(0);
         assertThat(page.title()).startsWith("Show me");
-        picture("chat");
+        screenshot("chat");
     }
 
     @Test
-    void shouldAskAgainAndSendAChangedQuestionAndKeepAllVersions() {
+    void shouldKeepAllVersionsAfterRegeneratingAndEditing() {
         open("en-GB", 1280);
         server.answer("one");
         server.answer("two");
@@ -170,10 +170,10 @@ class ChatPageTest {
         ask("First");
         assertThat(answer()).hasText("one");
 
-        deed("again").click();
+        actionButton("again").click();
         assertThat(answer()).hasText("two");
         assertThat(page.locator(".turn.assistant .versions")).containsText("2/2");
-        deed("edit").click();
+        actionButton("edit").click();
         page.fill(".editor textarea", "Second");
         page.press(".editor textarea", "Enter");
 
@@ -214,7 +214,7 @@ class ChatPageTest {
     }
 
     @Test
-    void shouldSpeakTheBrowsersChineseAndFitAPhone() {
+    void shouldUseAChineseLocaleAndFitAPhone() {
         open("zh-CN", 390);
         server.answer("钢是**铁**和碳的合金。", "\n\n```\n" + "long ".repeat(60) + "\n```");
 
@@ -225,10 +225,10 @@ class ChatPageTest {
         assertThat(page.locator("#send")).hasText("发送");
         assertThat(((Number) page.evaluate("document.documentElement.scrollWidth")).intValue())
                 .isLessThanOrEqualTo(390);
-        picture("chat-phone-zh");
+        screenshot("chat-phone-zh");
         page.click("#open-list");
         assertThat(page.locator("#conversations button")).hasText("钢是什么？");
-        assertThat(visit.seriousFaults()).isEmpty();
+        assertThat(visit.accessibilityViolations()).isEmpty();
         page.keyboard().press("Escape");
         page.click("#tongue");
         assertThat(page.locator("#send")).hasText("Send");
@@ -266,7 +266,7 @@ class ChatPageTest {
         assertThat(sentMessages(3)).containsExactly("system: Be brief", "user: B", "assistant: two", "user: C");
         assertThat(page.locator(".turn.left-out .text")).hasText(new String[] {"A", "one"});
         assertThat(page.locator(".border")).containsText("longer than the context of 512 tokens");
-        visit.forgive("400");
+        visit.ignoreErrors("400");
     }
 
     @Test
@@ -279,7 +279,7 @@ class ChatPageTest {
 
         ask("Once");
         assertThat(answer()).hasText("Once upon");
-        deed("more").click();
+        actionButton("more").click();
 
         assertThat(answer()).hasText("Once upon a time");
         assertThat(server.requests.get(1).get("prompt").asText()).isEqualTo("Once upon");
@@ -295,14 +295,14 @@ class ChatPageTest {
 
         ask("What?");
         assertThat(page.locator(".turn .bad")).containsText("“8 requests wait” Wait 3 s.");
-        deed("retry").click();
+        actionButton("retry").click();
         assertThat(page.locator(".turn .bad")).containsText("the worker was killed");
         assertThat(answer()).hasText("Ir");
-        picture("chat-failed");
-        deed("retry").click();
+        screenshot("chat-failed");
+        actionButton("retry").click();
 
         assertThat(answer()).hasText("Iron");
-        visit.forgive("429");
+        visit.ignoreErrors("429");
     }
 
     @Test
@@ -315,7 +315,7 @@ class ChatPageTest {
         page.fill("#key-value", "wrong");
         page.keyboard().press("Enter");
         assertThat(page.locator("#key-refused")).hasText("The server refused this key.");
-        assertThat(visit.seriousFaults()).isEmpty();
+        assertThat(visit.accessibilityViolations()).isEmpty();
         page.fill("#key-value", "secret");
         page.keyboard().press("Enter");
 
@@ -324,6 +324,6 @@ class ChatPageTest {
         assertThat(page.locator("#model")).isEnabled();
         assertThat(page.locator("#key")).isHidden();
         assertThat(page.evaluate("JSON.stringify(localStorage)").toString()).doesNotContain("secret");
-        visit.forgive("401");
+        visit.ignoreErrors("401");
     }
 }

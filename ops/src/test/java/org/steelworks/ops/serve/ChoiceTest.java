@@ -21,7 +21,7 @@ import org.steelworks.text.tokens.Tokenizer;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ChoiceTest {
     private static final int ANSWERS = 10_000;
-    private static final char BROKEN = '\uFFFD';
+    private static final char REPLACEMENT = '\uFFFD';
 
     private static final String SAMPLE = "灯塔🗼在海边,ein Leuchtturm 👩‍👩‍👧 é 𝄞 ends here.";
 
@@ -46,9 +46,9 @@ class ChoiceTest {
         private String reason;
 
         @Override
-        public void grow(int choice, String text, List<WrittenToken> begun) {
+        public void onText(int choice, String text, List<WrittenToken> newTokens) {
             texts.add(text);
-            tokens.addAll(begun);
+            tokens.addAll(newTokens);
         }
 
         @Override
@@ -62,8 +62,8 @@ class ChoiceTest {
         }
 
         @Override
-        public void end(int choice, String why) {
-            reason = why;
+        public void end(int choice, String finishReason) {
+            reason = finishReason;
         }
 
         @Override
@@ -86,7 +86,7 @@ class ChoiceTest {
     }
 
     @Test
-    void piecesTogetherAreTheAnswerUpToItsStop() {
+    void shouldEmitDeltasThatJoinToTheTextBeforeTheStopString() {
         Random random = new Random(11);
         int stopped = 0;
         for (int number = 0; number < ANSWERS; number++) {
@@ -108,32 +108,32 @@ class ChoiceTest {
                     true,
                     Optional.empty(),
                     pieces);
-            boolean wanted = true;
-            for (int i = 0; i < ids.length && wanted; i++) {
-                wanted = choice.onToken(
+            boolean continues = true;
+            for (int i = 0; i < ids.length && continues; i++) {
+                continues = choice.onToken(
                         new Completion.Token(ids[i], Optional.of(new TopLogProbs(-1, new int[0], new double[0]))));
             }
-            choice.onEnd(wanted ? Completion.End.LENGTH : Completion.End.LISTENER);
+            choice.onEnd(continues ? Completion.End.LENGTH : Completion.End.LISTENER);
 
             String expected = stops.isEmpty() ? whole : whole.substring(0, whole.indexOf(stops.get(0)));
-            String given = String.join("", pieces.texts);
-            assertThat(given).isEqualTo(expected);
+            String emitted = String.join("", pieces.texts);
+            assertThat(emitted).isEqualTo(expected);
             assertThat(pieces.reason).isEqualTo(stops.isEmpty() ? "length" : "stop");
             // Streaming must not add replacement characters that the full decoding lacks.
-            assertThat(pieces.texts.stream().mapToLong(ChoiceTest::broken).sum())
-                    .isEqualTo(broken(expected));
+            assertThat(pieces.texts.stream().mapToLong(ChoiceTest::countReplacements).sum())
+                    .isEqualTo(countReplacements(expected));
             assertThat(pieces.tokens).hasSizeLessThanOrEqualTo(choice.tokens());
             if (stops.isEmpty()) {
                 assertThat(pieces.tokens).hasSize(ids.length);
             }
-            int length = given.codePointCount(0, given.length());
+            int length = emitted.codePointCount(0, emitted.length());
             assertThat(pieces.tokens).allMatch(token -> token.offset() <= length);
             stopped += stops.isEmpty() ? 0 : 1;
         }
         assertThat(stopped).isBetween(ANSWERS / 10, ANSWERS / 2);
     }
 
-    private static long broken(String text) {
-        return text.chars().filter(character -> character == BROKEN).count();
+    private static long countReplacements(String text) {
+        return text.chars().filter(character -> character == REPLACEMENT).count();
     }
 }

@@ -157,7 +157,7 @@ class ClientRequestsTest {
                 TOOLS + ",'tool_choice':{'type':'function','function':{'name':'g'}} | tool_choice.function.name",
                 "'response_format':{'type':'json_schema','json_schema':{'schema':{'not':{}}}} | response_format.json_schema.schema"
             })
-    void shouldRefuseByNameWhatWouldChangeTheAnswer(String field, String param) throws Exception {
+    void shouldRejectUnsupportedFieldsByName(String field, String param) throws Exception {
         assertThat(JSON.readTree(post(400, ASK + "," + field))
                         .at("/error/param")
                         .asText())
@@ -187,7 +187,7 @@ class ClientRequestsTest {
     }
 
     @Test
-    void shouldEndAConstrainedAnswerOnlyWhereItIsComplete() throws Exception {
+    void shouldEndAConstrainedAnswerOnlyWhenItIsComplete() throws Exception {
         String format =
                 ",'response_format':{'type':'json_schema','json_schema':{'schema':{'minimum':100,'type':'integer'}}}";
         JsonNode eager = choice(ASK + format + ",'logit_bias':{'261':100,'45':100}");

@@ -51,7 +51,7 @@ final class FixedAnswers implements AutoCloseable {
     private volatile String key = "";
     final List<JsonNode> requests = new CopyOnWriteArrayList<>();
     /** Counted down when a client leaves in the middle of an answer. */
-    final CountDownLatch left = new CountDownLatch(1);
+    final CountDownLatch disconnected = new CountDownLatch(1);
 
     FixedAnswers() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -79,12 +79,12 @@ final class FixedAnswers implements AutoCloseable {
         answers.add(answer);
     }
 
-    /** Makes each later chunk wait for {@link #letGo}. */
+    /** Makes each later chunk wait for {@link #release}. */
     void hold() {
         pieces = new Semaphore(0);
     }
 
-    void letGo(int count) {
+    void release(int count) {
         pieces.release(count);
     }
 
@@ -109,8 +109,8 @@ final class FixedAnswers implements AutoCloseable {
     private void api(HttpExchange exchange) throws IOException {
         try (exchange) {
             byte[] body = exchange.getRequestBody().readAllBytes();
-            String given = exchange.getRequestHeaders().getFirst("Authorization");
-            if (!key.isEmpty() && !("Bearer " + key).equals(given)) {
+            String authorization = exchange.getRequestHeaders().getFirst("Authorization");
+            if (!key.isEmpty() && !("Bearer " + key).equals(authorization)) {
                 refuse(exchange, new Answer.Refusal(401, "invalid_api_key", "wrong key"));
             } else if (exchange.getRequestURI().getPath().equals("/v1/models")) {
                 send(exchange, 200, "application/json", MODELS.getBytes(StandardCharsets.UTF_8));
@@ -175,7 +175,7 @@ final class FixedAnswers implements AutoCloseable {
                             + ",\"total_tokens\":" + (9 + texts.size()) + "}}");
             event(out, "[DONE]");
         } catch (IOException gone) {
-            left.countDown();
+            disconnected.countDown();
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }

@@ -19,31 +19,31 @@ class ModelRegistryTest {
     @Test
     void adaptersOfOneBaseNeedItsMemoryOnce() throws IOException {
         Path base = TinyModel.write(folder.resolve("base"));
-        List<ModelRegistry.Place> places = List.of(
+        List<ModelRegistry.Place> locations = List.of(
                 new ModelRegistry.Place("base", base, null, null),
                 new ModelRegistry.Place("a", TinyLora.writeAdapter(folder.resolve("a"), base, 1), null, null),
                 new ModelRegistry.Place("b", TinyLora.writeRun(folder.resolve("b"), base, 2), null, null));
         long memory = 0;
         try (ModelRegistry roomy =
-                new ModelRegistry(places, new ModelRegistry.Settings(ModelDevice.cpu(1), 1L << 30, 1, 1))) {
-            for (ModelRegistry.Place place : places) {
-                ModelSize size = roomy.lease(place.name())
+                new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), 1L << 30, 1, 1))) {
+            for (ModelRegistry.Place location : locations) {
+                ModelSize size = roomy.lease(location.name())
                         .toCompletableFuture()
                         .join()
                         .model()
                         .size();
                 // Two active full-length sequences, and one in the prefix cache.
                 memory += size.weightBytes() + 3 * size.cacheBytes(size.spec().maxPositions());
-                memory -= place.path().equals(base) ? 0 : size.shared().bytes();
+                memory -= location.path().equals(base) ? 0 : size.shared().bytes();
             }
         }
 
         try (ModelRegistry tight =
-                new ModelRegistry(places, new ModelRegistry.Settings(ModelDevice.cpu(1), memory, 1, 1))) {
-            places.forEach(place ->
-                    tight.lease(place.name()).toCompletableFuture().join().close());
+                new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), memory, 1, 1))) {
+            locations.forEach(location ->
+                    tight.lease(location.name()).toCompletableFuture().join().close());
 
-            assertThat(places).allMatch(place -> tight.loaded(place.name()).isPresent());
+            assertThat(locations).allMatch(location -> tight.loaded(location.name()).isPresent());
         }
     }
 }

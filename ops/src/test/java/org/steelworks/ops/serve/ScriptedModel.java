@@ -80,12 +80,12 @@ public final class ScriptedModel {
         ByteBuffer data = ByteBuffer.allocate((int) (header.fileBytes() - header.dataStart()))
                 .order(ByteOrder.LITTLE_ENDIAN);
         for (int id = 0; id < size; id++) {
-            int place = Math.max(0, id - END);
-            int next = FIRST_PIECE + place < size ? FIRST_PIECE + place : END;
+            int position = Math.max(0, id - END);
+            int next = FIRST_PIECE + position < size ? FIRST_PIECE + position : END;
             data.asFloatBuffer()
-                    .put(id * WIDTH + place, 1)
-                    .put((size + next) * WIDTH + place, 8)
-                    .put(2 * size * WIDTH + place, 1);
+                    .put(id * WIDTH + position, 1)
+                    .put((size + next) * WIDTH + position, 8)
+                    .put(2 * size * WIDTH + position, 1);
         }
         try (OutputStream out = Files.newOutputStream(file)) {
             out.write(header.toBytes());

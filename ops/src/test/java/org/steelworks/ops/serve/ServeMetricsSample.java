@@ -7,7 +7,7 @@ public final class ServeMetricsSample {
     /** Returns the metrics in the Prometheus text format. */
     public static String scrape() {
         ServeMetrics metrics = new ServeMetrics(() -> 0);
-        metrics.answered("/v1/completions", 200);
+        metrics.recordRequest("/v1/completions", 200);
         return metrics.text();
     }
 }

@@ -129,12 +129,12 @@ class ServingTest {
     }
 
     @Test
-    void aStreamIsTheWholeAnswerInPieces() throws Exception {
-        String order = ASK + ",\"seed\":7,\"temperature\":1,\"n\":2,\"max_tokens\":40," + ENDLESS;
-        JsonNode whole = answer("/v1/chat/completions", "{" + order + "}");
+    void shouldStreamTheSameTextAsANonStreamingResponse() throws Exception {
+        String payload = ASK + ",\"seed\":7,\"temperature\":1,\"n\":2,\"max_tokens\":40," + ENDLESS;
+        JsonNode whole = answer("/v1/chat/completions", "{" + payload + "}");
         List<JsonNode> events = events(post(
                         "/v1/chat/completions",
-                        "{" + order + ",\"stream\":true,\"stream_options\":{\"include_usage\":true}}")
+                        "{" + payload + ",\"stream\":true,\"stream_options\":{\"include_usage\":true}}")
                 .body());
 
         String[] texts = {"", ""};
@@ -159,23 +159,23 @@ class ServingTest {
     }
 
     @Test
-    void answersDoNotDependOnWhoElseAsks() throws Exception {
-        List<String> orders = IntStream.range(0, 8)
+    void shouldGiveTheSameOutputUnderConcurrentRequests() throws Exception {
+        List<String> payloads = IntStream.range(0, 8)
                 .mapToObj(i -> "{\"prompt\":\"question " + i + "\",\"temperature\":1,\"seed\":" + i + ",\"max_tokens\":"
                         + (10 + 9 * i) + "}")
                 .toList();
         List<JsonNode> alone = new ArrayList<>();
-        for (String order : orders) {
-            alone.add(answer("/v1/completions", order).path("choices"));
+        for (String payload : payloads) {
+            alone.add(answer("/v1/completions", payload).path("choices"));
         }
-        List<CompletableFuture<HttpResponse<String>>> together = orders.stream()
-                .map(order -> client.sendAsync(
+        List<CompletableFuture<HttpResponse<String>>> together = payloads.stream()
+                .map(payload -> client.sendAsync(
                         request("/v1/completions")
-                                .POST(HttpRequest.BodyPublishers.ofString(order))
+                                .POST(HttpRequest.BodyPublishers.ofString(payload))
                                 .build(),
                         HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8)))
                 .toList();
-        for (int i = 0; i < orders.size(); i++) {
+        for (int i = 0; i < payloads.size(); i++) {
             assertThat(JSON.readTree(together.get(i).join().body()).path("choices"))
                     .isEqualTo(alone.get(i));
         }
@@ -197,23 +197,23 @@ class ServingTest {
         assertThat(logprobs.at("/top_logprobs/0").isNull()).isTrue();
         assertThat(logprobs.path("text_offset").toString()).isEqualTo("[0,0,0,1,2]");
         for (int i = 1; i < 5; i++) {
-            double own = logprobs.path("token_logprobs").get(i).asDouble();
+            double chosenLogprob = logprobs.path("token_logprobs").get(i).asDouble();
             List<Double> others = new ArrayList<>();
             logprobs.path("top_logprobs").get(i).forEach(value -> others.add(value.asDouble()));
-            assertThat(others).contains(own).allMatch(value -> value < 0);
+            assertThat(others).contains(chosenLogprob).allMatch(value -> value < 0);
         }
         // the new token was the most likely one
         assertThat(logprobs.at("/top_logprobs/4")).hasSize(1);
     }
 
     @Test
-    void aStopTextIsNoPartOfTheAnswer() throws Exception {
-        String order = "\"prompt\":\"abc\",\"max_tokens\":60,\"temperature\":0";
-        String all = answer("/v1/completions", "{" + order + "}")
+    void shouldExcludeTheStopString() throws Exception {
+        String payload = "\"prompt\":\"abc\",\"max_tokens\":60,\"temperature\":0";
+        String all = answer("/v1/completions", "{" + payload + "}")
                 .at("/choices/0/text")
                 .asText();
         String stop = all.substring(5, 7);
-        JsonNode cut = answer("/v1/completions", "{" + order + ",\"stop\":" + JSON.writeValueAsString(stop) + "}")
+        JsonNode cut = answer("/v1/completions", "{" + payload + ",\"stop\":" + JSON.writeValueAsString(stop) + "}")
                 .at("/choices/0");
         assertThat(cut.path("text").asText()).isEqualTo(all.substring(0, all.indexOf(stop)));
         assertThat(cut.path("finish_reason").asText()).isEqualTo("stop");
@@ -239,7 +239,7 @@ class ServingTest {
                 "/v1/nothing | {} | 404 | null | there is no endpoint at",
                 "/v1/models | {} | 405 | null | wants GET"
             })
-    void whatIsWrongIsNamed(String path, String body, int status, String param, String message) throws Exception {
+    void shouldNameTheInvalidField(String path, String body, int status, String param, String message) throws Exception {
         HttpResponse<String> response = post(path, body);
         assertThat(response.statusCode()).isEqualTo(status);
         JsonNode error = JSON.readTree(response.body()).path("error");
@@ -248,7 +248,7 @@ class ServingTest {
     }
 
     @Test
-    void whoHasNoKeyAndForeignPagesStayOutside() throws Exception {
+    void shouldRejectBadKeysAndCrossOriginRequests() throws Exception {
         URI models = URI.create(serving.url() + "/v1/models");
         HttpResponse<String> none = send(HttpRequest.newBuilder(models).build());
         assertThat(none.statusCode()).isEqualTo(401);
@@ -257,9 +257,9 @@ class ServingTest {
                 .header("Authorization", "Bearer " + KEY + "x")
                 .build());
         assertThat(wrong.statusCode()).isEqualTo(401);
-        HttpResponse<String> foreign = send(
+        HttpResponse<String> crossOrigin = send(
                 request("/v1/models").header("Origin", "https://pages.example").build());
-        assertThat(foreign.statusCode()).isEqualTo(403);
+        assertThat(crossOrigin.statusCode()).isEqualTo(403);
         assertThat(get("/v1/models").statusCode()).isEqualTo(200);
         assertThatThrownBy(() -> Serving.start(new Serving.Options(
                         List.of("x"),
@@ -276,7 +276,7 @@ class ServingTest {
     }
 
     @Test
-    void aClientThatGoesEndsItsAnswer() throws Exception {
+    void shouldCancelGenerationWhenTheClientDisconnects() throws Exception {
         for (String stream : List.of("true", "false")) {
             double before = metric("steel_serve_tokens_total{kind=\"answer\"}");
             try (Socket socket =
@@ -315,7 +315,7 @@ class ServingTest {
     }
 
     @Test
-    void tooManyAtOnceAreToldToComeBack() throws Exception {
+    void shouldReturn429WhenTheQueueIsFull() throws Exception {
         HttpResponse<String> response =
                 post("/v1/completions", "{\"prompt\":\"abc\",\"n\":100,\"max_tokens\":200," + ENDLESS + "}");
         assertThat(response.statusCode()).isEqualTo(429);
@@ -326,7 +326,7 @@ class ServingTest {
     }
 
     @Test
-    void aClientNeedsNoTokenizerOfItsOwn() throws Exception {
+    void shouldServeTheTokenizerEndpoints() throws Exception {
         assertThat(answer("/tokenize", "{\"prompt\":\"中a\",\"add_special_tokens\":false}")
                         .path("tokens")
                         .toString())
@@ -341,10 +341,10 @@ class ServingTest {
 
     @Test
     void aSecondModelIsLoadedWhenAsked() throws Exception {
-        String order = "\"prompt\":\"abc\",\"max_tokens\":20,\"temperature\":0";
-        assertThat(answer("/v1/completions", "{\"model\":\"other\"," + order + "}")
+        String payload = "\"prompt\":\"abc\",\"max_tokens\":20,\"temperature\":0";
+        assertThat(answer("/v1/completions", "{\"model\":\"other\"," + payload + "}")
                         .at("/choices/0"))
-                .isEqualTo(answer("/v1/completions", "{\"model\":\"tiny\"," + order + "}")
+                .isEqualTo(answer("/v1/completions", "{\"model\":\"tiny\"," + payload + "}")
                         .at("/choices/0"));
         JsonNode models = JSON.readTree(get("/v1/models").body()).path("data");
         assertThat(models.get(1).path("id").asText()).isEqualTo("other");
@@ -352,7 +352,7 @@ class ServingTest {
     }
 
     @Test
-    void aRunThatStillTrainsAnswersWithItsNewestCheckpoint(@TempDir Path folder) throws Exception {
+    void shouldReloadTheNewestCheckpointOfALiveRun(@TempDir Path folder) throws Exception {
         Path run = TinyModel.writeRun(folder.resolve("run"), 1);
         for (String file : List.of("vocab.json", "merges.txt", "tokenizer_config.json")) {
             Files.createDirectories(run.resolve("tokenizer"));

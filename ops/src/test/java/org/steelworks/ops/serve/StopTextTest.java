@@ -11,7 +11,7 @@ class StopTextTest {
     private static final int CASES = 20_000;
 
     @Test
-    void holdsBackWhatMightBeginAStopTextAndNoMore() {
+    void shouldHoldBackOnlyAPossibleStopPrefix() {
         StopText text = new StopText(List.of("\n\nQ", "END"));
         assertThat(text.accept("one\n")).isEqualTo("one");
         assertThat(text.accept("two")).isEqualTo("\ntwo");
@@ -22,7 +22,7 @@ class StopTextTest {
     }
 
     @Test
-    void nothingComesBehindAStopText() {
+    void shouldEmitNothingAfterAStopString() {
         StopText text = new StopText(List.of("。", "END"));
         assertThat(text.accept("好的。再见")).isEqualTo("好的");
         assertThat(text.found()).isTrue();
@@ -31,7 +31,7 @@ class StopTextTest {
     }
 
     @Test
-    void theResultDoesNotDependOnHowAnAnswerIsCut() {
+    void shouldNotDependOnChunkBoundaries() {
         Random random = new Random(3);
         for (int number = 0; number < CASES; number++) {
             String answer = letters(random, random.nextInt(14));
@@ -41,15 +41,15 @@ class StopTextTest {
             }
             int end = firstStop(answer, stops);
             StopText text = new StopText(stops);
-            StringBuilder given = new StringBuilder();
+            StringBuilder emitted = new StringBuilder();
             for (int at = 0; at < answer.length(); ) {
                 int next = Math.min(answer.length(), at + 1 + random.nextInt(4));
-                given.append(text.accept(answer.substring(at, next)));
-                assertThat(given.length()).isLessThanOrEqualTo(end);
+                emitted.append(text.accept(answer.substring(at, next)));
+                assertThat(emitted.length()).isLessThanOrEqualTo(end);
                 at = next;
             }
-            given.append(text.end());
-            assertThat(given.toString()).as("%s without %s", answer, stops).isEqualTo(answer.substring(0, end));
+            emitted.append(text.end());
+            assertThat(emitted.toString()).as("%s without %s", answer, stops).isEqualTo(answer.substring(0, end));
             assertThat(text.found()).isEqualTo(stops.stream().anyMatch(answer::contains));
         }
     }

@@ -36,7 +36,7 @@ class WrongSchemaTest implements Fuzzed {
     @Test
     void shouldCompileOrRefuseAnySchema(Random random) throws Exception {
         for (WrongInputs reader : readers(null)) {
-            reader.give(200, random);
+            reader.run(200, random);
         }
     }
 

@@ -17,7 +17,7 @@ public final class BucketPlan {
      * The maximum number of buckets, which allows 137 billion elements. A worker's list of saved buckets then fits
      * easily in one message.
      */
-    public static final int MOST_BUCKETS = 1 << 17;
+    public static final int MAX_BUCKETS = 1 << 17;
 
     private final List<Bucket> buckets;
 
@@ -28,7 +28,7 @@ public final class BucketPlan {
     /**
      * Plans the buckets of a model.
      *
-     * @throws IllegalArgumentException if there would be more than {@link #MOST_BUCKETS}
+     * @throws IllegalArgumentException if there would be more than {@link #MAX_BUCKETS}
      */
     public static BucketPlan of(ParameterTable table) {
         checkSize(table);
@@ -42,12 +42,12 @@ public final class BucketPlan {
         return new BucketPlan(buckets);
     }
 
-    /** Throws {@link IllegalArgumentException} if the model has more than {@link #MOST_BUCKETS}. */
+    /** Throws {@link IllegalArgumentException} if the model has more than {@link #MAX_BUCKETS}. */
     public static void checkSize(ParameterTable table) {
         long count = count(table);
-        if (count > MOST_BUCKETS) {
+        if (count > MAX_BUCKETS) {
             throw new IllegalArgumentException("the model has " + count + " buckets of up to " + MAX_ELEMENTS
-                    + " parameters, and a run can have " + MOST_BUCKETS + " at most: make the model smaller");
+                    + " parameters, and a run can have " + MAX_BUCKETS + " at most: make the model smaller");
         }
     }
 

@@ -36,18 +36,18 @@ public final class CanonicalJson {
     /**
      * Parses one JSON value. Rejects duplicate keys and trailing text.
      *
-     * @param where the file or origin, for error messages
+     * @param source the file or origin, for error messages
      * @throws IllegalArgumentException with the position and cause, if the text is not a single JSON value
      */
-    public static JsonNode read(String text, String where) {
+    public static JsonNode read(String text, String source) {
         JsonNode value;
         try {
             value = MAPPER.readTree(text);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException(where + JsonPlace.of(e) + ": not JSON: " + e.getOriginalMessage(), e);
+            throw new IllegalArgumentException(source + JsonPlace.of(e) + ": not JSON: " + e.getOriginalMessage(), e);
         }
         if (value == null || value.isMissingNode()) {
-            throw new IllegalArgumentException(where + ": empty, one JSON value was expected");
+            throw new IllegalArgumentException(source + ": empty, one JSON value was expected");
         }
         return value;
     }

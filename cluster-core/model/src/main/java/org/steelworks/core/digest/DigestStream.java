@@ -12,15 +12,15 @@ import org.agrona.UnsafeApi;
  */
 public final class DigestStream {
     /** XXH3 uses different algorithms for inputs up to this many bytes. */
-    private static final int SHORT = 240;
+    private static final int MAX_SHORT_INPUT = 240;
 
-    private static final long ARRAY = UnsafeApi.arrayBaseOffset(byte[].class);
+    private static final long ARRAY_BASE = UnsafeApi.arrayBaseOffset(byte[].class);
 
     private final Xxh3Lanes lanes = new Xxh3Lanes();
     /** Input that has not been hashed yet, from index 0. For a long input, this is between one byte and one block. */
-    private final byte[] waiting = new byte[Xxh3Lanes.BLOCK];
+    private final byte[] pending = new byte[Xxh3Lanes.BLOCK];
     /** The most recently hashed stripe. */
-    private final byte[] taken = new byte[Xxh3Lanes.STRIPE];
+    private final byte[] previousStripe = new byte[Xxh3Lanes.STRIPE];
 
     private int filled;
     private long length;
@@ -31,31 +31,31 @@ public final class DigestStream {
         if (result != null) {
             throw new IllegalStateException("the digest was already computed");
         }
-        int at = bytes.position();
+        int offset = bytes.position();
         int end = bytes.limit();
-        length += end - at;
-        if (filled > 0 || end - at <= waiting.length) {
-            int more = Math.min(waiting.length - filled, end - at);
-            bytes.get(at, waiting, filled, more);
-            filled += more;
-            at += more;
-            if (at == end) {
+        length += end - offset;
+        if (filled > 0 || end - offset <= pending.length) {
+            int count = Math.min(pending.length - filled, end - offset);
+            bytes.get(offset, pending, filled, count);
+            filled += count;
+            offset += count;
+            if (offset == end) {
                 return this;
             }
-            lanes.blocks(waiting, ARRAY, 1);
-            System.arraycopy(waiting, waiting.length - taken.length, taken, 0, taken.length);
+            lanes.blocks(pending, ARRAY_BASE, 1);
+            System.arraycopy(pending, pending.length - previousStripe.length, previousStripe, 0, previousStripe.length);
         }
         // Hold back at least one byte, because XXH3 treats the final block differently.
-        int blocks = (end - at - 1) / Xxh3Lanes.BLOCK;
+        int blocks = (end - offset - 1) / Xxh3Lanes.BLOCK;
         if (blocks > 0) {
             Object base = bytes.isDirect() ? null : BufferUtil.array(bytes);
-            long first = bytes.isDirect() ? BufferUtil.address(bytes) : ARRAY + BufferUtil.arrayOffset(bytes);
-            lanes.blocks(base, first + at, blocks);
-            bytes.get(at + blocks * Xxh3Lanes.BLOCK - taken.length, taken);
-            at += blocks * Xxh3Lanes.BLOCK;
+            long address = bytes.isDirect() ? BufferUtil.address(bytes) : ARRAY_BASE + BufferUtil.arrayOffset(bytes);
+            lanes.blocks(base, address + offset, blocks);
+            bytes.get(offset + blocks * Xxh3Lanes.BLOCK - previousStripe.length, previousStripe);
+            offset += blocks * Xxh3Lanes.BLOCK;
         }
-        filled = end - at;
-        bytes.get(at, waiting, 0, filled);
+        filled = end - offset;
+        bytes.get(offset, pending, 0, filled);
         return this;
     }
 
@@ -68,15 +68,15 @@ public final class DigestStream {
     }
 
     private Digest128 finish() {
-        if (length <= SHORT) {
-            HashValue128 value = Hashing.xxh3_128().hashBytesTo128Bits(waiting, 0, filled);
+        if (length <= MAX_SHORT_INPUT) {
+            HashValue128 value = Hashing.xxh3_128().hashBytesTo128Bits(pending, 0, filled);
             return new Digest128(value.getMostSignificantBits(), value.getLeastSignificantBits());
         }
-        lanes.stripes(waiting, ARRAY, (filled - 1) / Xxh3Lanes.STRIPE);
+        lanes.stripes(pending, ARRAY_BASE, (filled - 1) / Xxh3Lanes.STRIPE);
         byte[] last = new byte[Xxh3Lanes.STRIPE];
-        int here = Math.min(filled, last.length);
-        System.arraycopy(taken, here, last, 0, last.length - here);
-        System.arraycopy(waiting, filled - here, last, last.length - here, here);
-        return lanes.finish(last, ARRAY, length);
+        int fromPending = Math.min(filled, last.length);
+        System.arraycopy(previousStripe, fromPending, last, 0, last.length - fromPending);
+        System.arraycopy(pending, filled - fromPending, last, last.length - fromPending, fromPending);
+        return lanes.finish(last, ARRAY_BASE, length);
     }
 }

@@ -61,11 +61,11 @@ final class Xxh3Lanes {
     /**
      * Accumulates whole blocks. The caller must check the bounds.
      *
-     * @param base the array that {@code at} is relative to, or null for off-heap memory
-     * @param at the address of the first byte
+     * @param base the array that {@code address} is relative to, or null for off-heap memory
+     * @param address the address of the first byte
      */
-    void blocks(Object base, long at, int count) {
-        long from = at;
+    void blocks(Object base, long address, int count) {
+        long from = address;
         for (int block = 0; block < count; block++, from += BLOCK) {
             if (base == null) {
                 stripes(from);
@@ -88,7 +88,7 @@ final class Xxh3Lanes {
     }
 
     /** Accumulates the first {@code count} stripes of a block. Addressing is as in {@link #blocks}. */
-    void stripes(Object base, long at, int count) {
+    void stripes(Object base, long address, int count) {
         long[] key = WORDS;
         long b0 = a0;
         long b1 = a1;
@@ -98,7 +98,7 @@ final class Xxh3Lanes {
         long b5 = a5;
         long b6 = a6;
         long b7 = a7;
-        long from = at;
+        long from = address;
         for (int s = 0; s < count; s++, from += STRIPE) {
             long d0 = read(base, from);
             long d1 = read(base, from + 8);
@@ -131,7 +131,7 @@ final class Xxh3Lanes {
      * Accumulates one off-heap block. This hot path duplicates the loop, because an absolute address and a constant
      * count let the JIT omit checks.
      */
-    private void stripes(long at) {
+    private void stripes(long address) {
         long[] key = WORDS;
         long b0 = a0;
         long b1 = a1;
@@ -141,7 +141,7 @@ final class Xxh3Lanes {
         long b5 = a5;
         long b6 = a6;
         long b7 = a7;
-        long from = at;
+        long from = address;
         for (int s = 0; s < BLOCK / STRIPE; s++, from += STRIPE) {
             long d0 = read(from);
             long d1 = read(from + 8);
@@ -170,15 +170,15 @@ final class Xxh3Lanes {
         a7 = b7;
     }
 
-    private static long read(Object base, long at) {
-        return inOrder(UnsafeApi.getLong(base, at));
+    private static long read(Object base, long address) {
+        return littleEndian(UnsafeApi.getLong(base, address));
     }
 
-    private static long read(long at) {
-        return inOrder(UnsafeApi.getLong(at));
+    private static long read(long address) {
+        return littleEndian(UnsafeApi.getLong(address));
     }
 
-    private static long inOrder(long value) {
+    private static long littleEndian(long value) {
         return REVERSE ? Long.reverseBytes(value) : value;
     }
 
@@ -190,10 +190,10 @@ final class Xxh3Lanes {
      * Accumulates the input's last 64 bytes, which may overlap earlier stripes, and returns the digest. Do not use the
      * object afterwards.
      */
-    Digest128 finish(Object base, long at, long length) {
+    Digest128 finish(Object base, long address, long length) {
         long[] lanes = {a0, a1, a2, a3, a4, a5, a6, a7};
         for (int i = 0; i < lanes.length; i++) {
-            long data = read(base, at + (long) i * Long.BYTES);
+            long data = read(base, address + (long) i * Long.BYTES);
             lanes[i ^ 1] += data;
             lanes[i] += product(data ^ SECRET.getLong(LAST_STRIPE + i * Long.BYTES));
         }

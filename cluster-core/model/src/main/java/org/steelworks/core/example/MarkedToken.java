@@ -9,8 +9,8 @@ public final class MarkedToken {
     public static final int ID_LIMIT = 1 << 28;
 
     private static final int PADDING = 1 << 28;
-    private static final int BEGINS = 1 << 29;
-    private static final int LEARNT = 1 << 30;
+    private static final int EXAMPLE_START = 1 << 29;
+    private static final int TARGET = 1 << 30;
 
     private MarkedToken() {}
 
@@ -23,13 +23,13 @@ public final class MarkedToken {
     }
 
     /** Returns a target token, which is included in the loss. */
-    public static int learnt(int id) {
-        return read(id) | LEARNT;
+    public static int target(int id) {
+        return read(id) | TARGET;
     }
 
     /** Marks a token as the first of its example. */
-    public static int beginning(int token) {
-        return token | BEGINS;
+    public static int withExampleStart(int token) {
+        return token | EXAMPLE_START;
     }
 
     /** Returns a padding token. */
@@ -43,13 +43,13 @@ public final class MarkedToken {
     }
 
     /** Whether the token is included in the loss. */
-    public static boolean isLearnt(int token) {
-        return (token & LEARNT) != 0;
+    public static boolean isTarget(int token) {
+        return (token & TARGET) != 0;
     }
 
     /** Whether the token is the first of an example. */
-    public static boolean isBeginning(int token) {
-        return (token & BEGINS) != 0;
+    public static boolean isExampleStart(int token) {
+        return (token & EXAMPLE_START) != 0;
     }
 
     public static boolean isPadding(int token) {

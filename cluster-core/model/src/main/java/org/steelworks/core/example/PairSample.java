@@ -5,13 +5,13 @@ package org.steelworks.core.example;
  * ints hold each row's total log-probability under the reference model as fp32 bits, if precomputed.
  */
 public final class PairSample {
-    private static final int VALUES = 2;
+    private static final int REFERENCE_VALUES = 2;
 
     private PairSample() {}
 
     /** Returns the sample length in ints for the given row length. */
-    public static int length(int row) {
-        return 2 * row + VALUES;
+    public static int length(int rowLength) {
+        return 2 * rowLength + REFERENCE_VALUES;
     }
 
     /** Builds a sample without reference log-probabilities. */
@@ -23,7 +23,7 @@ public final class PairSample {
     }
 
     /** Stores the reference model's log-probabilities in a sample. */
-    public static void keep(int[] sample, float chosen, float rejected) {
+    public static void setReference(int[] sample, float chosen, float rejected) {
         sample[sample.length - 2] = Float.floatToRawIntBits(chosen);
         sample[sample.length - 1] = Float.floatToRawIntBits(rejected);
     }
@@ -35,10 +35,10 @@ public final class PairSample {
      */
     public static int[] rows(int[] samples, int count) {
         int length = samples.length / count;
-        int both = length - VALUES;
-        int[] rows = new int[count * both];
+        int pairLength = length - REFERENCE_VALUES;
+        int[] rows = new int[count * pairLength];
         for (int i = 0; i < count; i++) {
-            System.arraycopy(samples, i * length, rows, i * both, both);
+            System.arraycopy(samples, i * length, rows, i * pairLength, pairLength);
         }
         return rows;
     }
@@ -46,7 +46,7 @@ public final class PairSample {
     /** Extracts the reference log-probabilities, in the order of {@link #rows}. */
     public static double[] reference(int[] samples, int count) {
         int length = samples.length / count;
-        double[] reference = new double[VALUES * count];
+        double[] reference = new double[REFERENCE_VALUES * count];
         for (int i = 0; i < count; i++) {
             int end = (i + 1) * length;
             reference[2 * i] = Float.intBitsToFloat(samples[end - 2]);

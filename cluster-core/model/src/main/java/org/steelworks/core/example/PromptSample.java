@@ -48,10 +48,10 @@ public final class PromptSample {
 
     /** Returns the dataset row as JSON. */
     public static String row(int[] sample) {
-        int at = 1 + sample[0];
+        int lengthIndex = 1 + sample[0];
         ByteBuffer packed =
-                ByteBuffer.allocate((sample.length - at - 1) * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        packed.asIntBuffer().put(sample, at + 1, sample.length - at - 1);
-        return new String(packed.array(), 0, sample[at], StandardCharsets.UTF_8);
+                ByteBuffer.allocate((sample.length - lengthIndex - 1) * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        packed.asIntBuffer().put(sample, lengthIndex + 1, sample.length - lengthIndex - 1);
+        return new String(packed.array(), 0, sample[lengthIndex], StandardCharsets.UTF_8);
     }
 }

@@ -37,48 +37,48 @@ final class ConfigKeys {
     }
 
     /** Fails unless the key has a value. */
-    ConfigKeys require(String key, String why) {
+    ConfigKeys require(String key, String reason) {
         if (!has(key)) {
-            throw new IllegalArgumentException("key " + prefix + key + " is missing: " + why);
+            throw new IllegalArgumentException("key " + prefix + key + " is missing: " + reason);
         }
         return this;
     }
 
-    String text(String key, String otherwise) {
-        return is(key, JsonNode::isTextual, "a string") ? get(key).asText() : otherwise;
+    String text(String key, String defaultValue) {
+        return hasTyped(key, JsonNode::isTextual, "a string") ? get(key).asText() : defaultValue;
     }
 
-    int integer(String key, int otherwise) {
-        return is(key, ConfigKeys::isInt, "a whole number") ? get(key).intValue() : otherwise;
+    int integer(String key, int defaultValue) {
+        return hasTyped(key, ConfigKeys::isInt, "a whole number") ? get(key).intValue() : defaultValue;
     }
 
-    double number(String key, double otherwise) {
-        return is(key, JsonNode::isNumber, "a number") ? get(key).doubleValue() : otherwise;
+    double number(String key, double defaultValue) {
+        return hasTyped(key, JsonNode::isNumber, "a number") ? get(key).doubleValue() : defaultValue;
     }
 
-    boolean truth(String key, boolean otherwise) {
-        return is(key, JsonNode::isBoolean, "true or false") ? get(key).booleanValue() : otherwise;
+    boolean bool(String key, boolean defaultValue) {
+        return hasTyped(key, JsonNode::isBoolean, "true or false") ? get(key).booleanValue() : defaultValue;
     }
 
     /** Whether the key has a value; one of another type is refused. */
-    private boolean is(String key, Predicate<JsonNode> type, String expected) {
+    private boolean hasTyped(String key, Predicate<JsonNode> type, String expected) {
         if (has(key) && !type.test(get(key))) {
-            throw bad(key, expected + " is expected");
+            throw invalid(key, expected + " is expected");
         }
         return has(key);
     }
 
-    /** A token id, or the first of a list; -1 for null, and {@code otherwise} for an absent key. */
-    int tokenId(String key, int otherwise) {
+    /** A token id, or the first of a list; -1 for null, and {@code defaultValue} for an absent key. */
+    int tokenId(String key, int defaultValue) {
         if (!has(key)) {
-            return isNull(key) ? -1 : otherwise;
+            return isNull(key) ? -1 : defaultValue;
         }
         JsonNode value = get(key).isArray() ? get(key).path(0) : get(key);
         if (value.isNull()) {
             return -1;
         }
         if (!isInt(value) || value.intValue() < 0) {
-            throw bad(key, "a token id is expected");
+            throw invalid(key, "a token id is expected");
         }
         return value.intValue();
     }
@@ -87,11 +87,11 @@ final class ConfigKeys {
         return value.isIntegralNumber() && value.canConvertToInt();
     }
 
-    IllegalArgumentException bad(String key, String advice) {
-        return bad(key, get(key), advice);
+    IllegalArgumentException invalid(String key, String advice) {
+        return invalid(key, get(key), advice);
     }
 
-    IllegalArgumentException bad(String key, Object value, String advice) {
+    IllegalArgumentException invalid(String key, Object value, String advice) {
         return new IllegalArgumentException("key " + prefix + key + " is " + value + ": " + advice);
     }
 }

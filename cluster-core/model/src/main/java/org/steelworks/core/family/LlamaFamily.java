@@ -17,9 +17,9 @@ final class LlamaFamily extends ModelFamily {
     ModelSpec read(ConfigKeys keys) {
         return readShared(keys, DEFAULTS)
                 .family(modelType())
-                .attentionBias(keys.truth("attention_bias", false) ? AttentionSpec.Bias.ALL : AttentionSpec.Bias.NONE)
+                .attentionBias(keys.bool("attention_bias", false) ? AttentionSpec.Bias.ALL : AttentionSpec.Bias.NONE)
                 .feedForward(FeedForwardSpec.swiGlu(
-                        keys.integer("intermediate_size", DEFAULTS.intermediateSize()), keys.truth("mlp_bias", false)))
+                        keys.integer("intermediate_size", DEFAULTS.intermediateSize()), keys.bool("mlp_bias", false)))
                 .build();
     }
 

@@ -17,7 +17,7 @@ final class MistralFamily extends ModelFamily {
     ModelSpec read(ConfigKeys keys) {
         int window = keys.integer(WINDOW, 4096);
         if (window < 1) {
-            throw keys.bad(WINDOW, "a positive number or null is expected");
+            throw keys.invalid(WINDOW, "a positive number or null is expected");
         }
         return readShared(keys, DEFAULTS)
                 .family(modelType())

@@ -36,16 +36,16 @@ public final class ModelFamilies {
 
     private static ModelFamily of(ConfigKeys keys) {
         String architecture = keys.get("architectures").path(0).asText("");
-        if (SteelFamily.hasOwnKeys(keys) || architecture.equals(STEEL.architecture())) {
+        if (SteelFamily.hasSteelKeys(keys) || architecture.equals(STEEL.architecture())) {
             return STEEL;
         }
         String supported = "the supported types are "
                 + ALL.stream().map(ModelFamily::modelType).collect(Collectors.joining(", "));
         keys.require("model_type", supported + "; a Steel-LLM variant may give FFN_type instead");
-        ModelFamily family = withType(keys.text("model_type", "")).orElseThrow(() -> keys.bad("model_type", supported));
+        ModelFamily family = withType(keys.text("model_type", "")).orElseThrow(() -> keys.invalid("model_type", supported));
         // Early Llama files spell the class LLaMAForCausalLM.
         if (!architecture.isEmpty() && !architecture.equalsIgnoreCase(family.architecture())) {
-            throw keys.bad(
+            throw keys.invalid(
                     "architectures",
                     "the supported class of model_type " + family.modelType() + " is " + family.architecture());
         }

@@ -82,30 +82,30 @@ public abstract class ModelFamily {
     /** Reads the keys that all families share. */
     static ModelSpec.Builder readShared(ConfigKeys keys, Defaults defaults) {
         if (!List.of("silu", "swish").contains(keys.text("hidden_act", "silu"))) {
-            throw keys.bad("hidden_act", "the supported activation is silu");
+            throw keys.invalid("hidden_act", "the supported activation is silu");
         }
         if (keys.number("attention_dropout", 0) != 0) {
-            throw keys.bad("attention_dropout", "dropout is not supported, set it to 0");
+            throw keys.invalid("attention_dropout", "dropout is not supported, set it to 0");
         }
         if (keys.has("quantization_config")) {
-            throw keys.bad(
+            throw keys.invalid(
                     "quantization_config",
                     "set",
                     "the supported weights are float32, bfloat16 and float16; use the model without quantization");
         }
         int heads = keys.integer("num_attention_heads", 32);
         int maxPositions = keys.integer("max_position_embeddings", defaults.maxPositions);
-        boolean likeHeads = defaults.kvHeads == 0 || keys.isNull("num_key_value_heads");
+        boolean kvDefaultsToHeads = defaults.kvHeads == 0 || keys.isNull("num_key_value_heads");
         ModelSpec.Builder model = ModelSpec.builder()
                 .vocabSize(keys.integer("vocab_size", defaults.vocabSize))
                 .hiddenSize(keys.integer("hidden_size", 4096))
                 .layers(keys.integer("num_hidden_layers", 32))
-                .heads(heads, keys.integer("num_key_value_heads", likeHeads ? heads : defaults.kvHeads))
+                .heads(heads, keys.integer("num_key_value_heads", kvDefaultsToHeads ? heads : defaults.kvHeads))
                 .maxPositions(maxPositions)
                 .initializerRange(keys.number("initializer_range", 0.02))
                 .rmsNormEps(keys.number("rms_norm_eps", 1e-6))
                 .rope(RopeConfig.read(keys, maxPositions))
-                .tied(keys.truth("tie_word_embeddings", false))
+                .tied(keys.bool("tie_word_embeddings", false))
                 .feedForward(FeedForwardSpec.swiGlu(keys.integer("intermediate_size", defaults.intermediateSize)))
                 .tokenIds(keys.tokenId("bos_token_id", defaults.bosId), keys.tokenId("eos_token_id", defaults.eosId));
         return keys.has("head_dim") ? model.headSize(keys.integer("head_dim", 0)) : model;

@@ -25,8 +25,8 @@ class Qwen2Family extends ModelFamily {
 
     /** Qwen's {@code sliding_window} means nothing without this switch. */
     static void refuseSlidingWindow(ConfigKeys keys) {
-        if (keys.truth("use_sliding_window", false)) {
-            throw keys.bad(
+        if (keys.bool("use_sliding_window", false)) {
+            throw keys.invalid(
                     "use_sliding_window", "only attention over the whole sequence is supported, set it to false");
         }
     }

@@ -18,7 +18,7 @@ final class Qwen3Family extends ModelFamily {
         return readShared(keys, DEFAULTS)
                 .family(modelType())
                 .headSize(keys.integer("head_dim", 128))
-                .attentionBias(keys.truth("attention_bias", false) ? AttentionSpec.Bias.ALL : AttentionSpec.Bias.NONE)
+                .attentionBias(keys.bool("attention_bias", false) ? AttentionSpec.Bias.ALL : AttentionSpec.Bias.NONE)
                 .qkNorm(true)
                 .build();
     }

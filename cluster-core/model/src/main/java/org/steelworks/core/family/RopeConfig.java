@@ -30,27 +30,27 @@ final class RopeConfig {
         RopeSpec rope = RopeSpec.unscaled(config.number(THETA, 10_000));
         for (String key : OBJECTS) {
             if (config.has(key) && !config.get(key).isObject()) {
-                throw config.bad(key, "an object with rope_type and its parameters is expected");
+                throw config.invalid(key, "an object with rope_type and its parameters is expected");
             }
             if (!config.get(key).isEmpty()) {
-                rope = ofAllLayers(config, key, rope.theta(), maxPositions);
+                rope = readForAllLayers(config, key, rope.theta(), maxPositions);
             }
         }
         return rope;
     }
 
-    private static RopeSpec ofAllLayers(ConfigKeys config, String key, double theta, int maxPositions) {
-        List<ConfigKeys> objects = ofLayerTypes(config, key);
-        RopeSpec first = ofOne(objects.get(0), theta, maxPositions);
+    private static RopeSpec readForAllLayers(ConfigKeys config, String key, double theta, int maxPositions) {
+        List<ConfigKeys> objects = layerTypeSettings(config, key);
+        RopeSpec first = readObject(objects.get(0), theta, maxPositions);
         for (ConfigKeys object : objects) {
-            RopeSpec own = ofOne(object, theta, maxPositions);
-            if (own.theta() != first.theta()) {
-                throw object.bad(THETA, own.theta(), "other layers have " + first.theta() + ", and all must agree");
+            RopeSpec layerRope = readObject(object, theta, maxPositions);
+            if (layerRope.theta() != first.theta()) {
+                throw object.invalid(THETA, layerRope.theta(), "other layers have " + first.theta() + ", and all must agree");
             }
-            if (!own.equals(first)) {
-                throw object.bad(
+            if (!layerRope.equals(first)) {
+                throw object.invalid(
                         "rope_type",
-                        own.scalingKeys(),
+                        layerRope.scalingKeys(),
                         "other layers have " + first.scalingKeys() + ", and all must agree");
             }
         }
@@ -61,7 +61,7 @@ final class RopeConfig {
      * Returns the settings of the layer types that the model uses, or the object itself if it is not split by layer
      * type.
      */
-    private static List<ConfigKeys> ofLayerTypes(ConfigKeys config, String key) {
+    private static List<ConfigKeys> layerTypeSettings(ConfigKeys config, String key) {
         List<ConfigKeys> all = new ArrayList<>();
         List<ConfigKeys> used = new ArrayList<>();
         for (Map.Entry<String, JsonNode> field : config.get(key).properties()) {
@@ -81,7 +81,7 @@ final class RopeConfig {
         return used.isEmpty() ? all : used;
     }
 
-    private static RopeSpec ofOne(ConfigKeys keys, double outerTheta, int maxPositions) {
+    private static RopeSpec readObject(ConfigKeys keys, double outerTheta, int maxPositions) {
         refusePartial(keys);
         double theta = keys.number(THETA, outerTheta);
         String typeKey = keys.has("rope_type") ? "rope_type" : "type";
@@ -89,11 +89,11 @@ final class RopeConfig {
         RopeSpec.Scaling scaling = Arrays.stream(RopeSpec.Scaling.values())
                 .filter(known -> known.key().equals(type))
                 .findFirst()
-                .orElseThrow(() -> keys.bad(typeKey, SUPPORTED));
+                .orElseThrow(() -> keys.invalid(typeKey, SUPPORTED));
         return switch (scaling) {
             case NONE -> {
                 if (keys.number(FACTOR, 1) != 1) {
-                    throw keys.bad(FACTOR, "a factor needs a rope_type that scales; " + SUPPORTED);
+                    throw keys.invalid(FACTOR, "a factor needs a rope_type that scales; " + SUPPORTED);
                 }
                 yield RopeSpec.unscaled(theta);
             }
@@ -108,7 +108,7 @@ final class RopeConfig {
         double slow = required(keys, "low_freq_factor", RopeSpec.Scaling.LLAMA3);
         double fast = required(keys, "high_freq_factor", RopeSpec.Scaling.LLAMA3);
         if (fast < slow) {
-            throw keys.bad("high_freq_factor", "it must not be below low_freq_factor");
+            throw keys.invalid("high_freq_factor", "it must not be below low_freq_factor");
         }
         return RopeSpec.llama3(theta, factor, originalPositions(keys, maxPositions), slow, fast);
     }
@@ -129,7 +129,7 @@ final class RopeConfig {
                 keys.number("beta_slow", 0) == 0 ? 1 : positive(keys, "beta_slow", 0),
                 keys.number("beta_fast", 0) == 0 ? 32 : positive(keys, "beta_fast", 0),
                 positive(keys, "attention_factor", attention),
-                keys.truth("truncate", true));
+                keys.bool("truncate", true));
     }
 
     /** As {@code get_mscale} in transformers. */
@@ -146,17 +146,17 @@ final class RopeConfig {
         return positive(keys.require(key, "rope_type " + scaling.key() + " needs it"), key, 0);
     }
 
-    private static double positive(ConfigKeys keys, String key, double otherwise) {
-        double value = keys.number(key, otherwise);
+    private static double positive(ConfigKeys keys, String key, double defaultValue) {
+        double value = keys.number(key, defaultValue);
         if (keys.has(key) && !(value > 0 && Double.isFinite(value))) {
-            throw keys.bad(key, "a positive number is expected");
+            throw keys.invalid(key, "a positive number is expected");
         }
         return value;
     }
 
     private static void refusePartial(ConfigKeys keys) {
         if (keys.number(PARTIAL, 1) != 1) {
-            throw keys.bad(PARTIAL, "the supported value is 1, which rotates the whole head");
+            throw keys.invalid(PARTIAL, "the supported value is 1, which rotates the whole head");
         }
     }
 

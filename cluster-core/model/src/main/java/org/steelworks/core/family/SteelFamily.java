@@ -21,7 +21,7 @@ final class SteelFamily extends Qwen2Family {
      * Whether a configuration has a Steel-LLM key. The type alone is not enough: its published files use
      * {@code model_type qwen2}.
      */
-    static boolean hasOwnKeys(ConfigKeys keys) {
+    static boolean hasSteelKeys(ConfigKeys keys) {
         return keys.has("FFN_type") || keys.has("mlp_type") || keys.has("mlp_div_ratio");
     }
 
@@ -59,7 +59,7 @@ final class SteelFamily extends Qwen2Family {
         return Arrays.stream(values)
                 .filter(value -> name.apply(value).equals(given))
                 .findFirst()
-                .orElseThrow(() -> keys.bad(key, given, "use one of " + all));
+                .orElseThrow(() -> keys.invalid(key, given, "use one of " + all));
     }
 
     @Override

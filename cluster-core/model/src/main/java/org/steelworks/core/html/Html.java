@@ -3,7 +3,7 @@ package org.steelworks.core.html;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** Builds HTML. Text and attribute values are escaped; only {@link #piece} and {@link #add} take markup. */
+/** Builds HTML. Text and attribute values are escaped; only {@link #raw} and {@link #add} take markup. */
 public final class Html {
     private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0B-\\x1F]");
 
@@ -39,14 +39,14 @@ public final class Html {
     }
 
     /** Appends trusted markup without escaping, such as this class's output or a chart. */
-    public Html piece(String html) {
+    public Html raw(String html) {
         out.append(html);
         return this;
     }
 
     /** Appends formatted markup. The values are not escaped: pass text through {@link #escaped}. */
     public void add(String html, Object... values) {
-        piece(values.length == 0 ? html : String.format(Locale.ROOT, html, values));
+        raw(values.length == 0 ? html : String.format(Locale.ROOT, html, values));
     }
 
     /** Escapes text from a document. Control characters other than newline and tab become U+FFFD, so that they show. */

@@ -30,7 +30,7 @@ public interface HubModels {
     /**
      * Returns a resolver that gives an unpinned name the commit that a run recorded for the same key and repository.
      */
-    default HubModels keeping(List<HubUse> recorded) {
+    default HubModels withRecordedCommits(List<HubUse> recorded) {
         HubModels hub = this;
         return new HubModels() {
             @Override

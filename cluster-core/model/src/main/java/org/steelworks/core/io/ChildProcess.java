@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  */
 public final class ChildProcess implements AutoCloseable {
     private static final int TAIL_LINES = 5;
-    private static final int LONGEST_LINE = 300;
+    private static final int MAX_LINE_LENGTH = 300;
     private static final long TAIL_WAIT_MS = 500;
 
     private final Process process;
@@ -54,7 +54,7 @@ public final class ChildProcess implements AutoCloseable {
     public ChildProcess withDeadline(Duration limit) {
         var unused = process.onExit()
                 .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
-                .exceptionally(late -> {
+                .exceptionally(timeout -> {
                     timedOut = true;
                     kill();
                     return process;
@@ -156,7 +156,7 @@ public final class ChildProcess implements AutoCloseable {
 
     /** A line of output, cut to a length that fits in a message. */
     public static String shortened(String line) {
-        return line.length() <= LONGEST_LINE ? line : line.substring(0, LONGEST_LINE) + "…";
+        return line.length() <= MAX_LINE_LENGTH ? line : line.substring(0, MAX_LINE_LENGTH) + "…";
     }
 
     private void drain(Consumer<String> errors) {
@@ -167,7 +167,7 @@ public final class ChildProcess implements AutoCloseable {
                 for (int i = 0; i < count; i++) {
                     if (buffer[i] == '\n' || buffer[i] == '\r') {
                         endLine(line, errors);
-                    } else if (line.length() <= LONGEST_LINE) {
+                    } else if (line.length() <= MAX_LINE_LENGTH) {
                         line.append(buffer[i]);
                     }
                 }

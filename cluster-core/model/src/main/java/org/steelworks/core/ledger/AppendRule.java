@@ -50,11 +50,11 @@ public final class AppendRule {
                         + ledger.sets().size() + " sets");
             }
         }
-        Refuse repeated = repetition(ledger, shards);
+        Refuse repeated = checkDuplicates(ledger, shards);
         if (repeated != null) {
             return repeated;
         }
-        DataLedger longer = ledger;
+        DataLedger updated = ledger;
         List<String> reasons = new ArrayList<>();
         for (int s = 0; s < ledger.sets().size(); s++) {
             int set = s;
@@ -63,27 +63,27 @@ public final class AppendRule {
                     .map(Candidate::entry)
                     .toList();
             long from = ledger.mixture().count(set, firstSample);
-            Refuse misplaced = placement(ledger, set, entries, from, firstSample);
+            Refuse misplaced = checkPosition(ledger, set, entries, from, firstSample);
             if (misplaced != null) {
                 return misplaced;
             }
             if (!entries.isEmpty()) {
                 Segment segment =
-                        new Segment(from, ledger.sets().get(set).restOfPass(from), longer.segmentCount(), entries);
-                longer = longer.with(set, segment);
-                reasons.add(reason(segment, ofSet(ledger, set)));
+                        new Segment(from, ledger.sets().get(set).restOfPass(from), updated.segmentCount(), entries);
+                updated = updated.with(set, segment);
+                reasons.add(reason(segment, setSuffix(ledger, set)));
             }
         }
-        return new Accept(longer, String.join("; ", reasons));
+        return new Accept(updated, String.join("; ", reasons));
     }
 
-    private static String reason(Segment segment, String ofSet) {
-        return "segment " + segment.key() + " begins at sample " + segment.firstSample() + ofSet + ": "
+    private static String reason(Segment segment, String setSuffix) {
+        return "segment " + segment.key() + " begins at sample " + segment.firstSample() + setSuffix + ": "
                 + segment.ownBlocks() + " new blocks permuted together with " + segment.carried()
                 + " blocks not trained yet";
     }
 
-    private static Refuse placement(DataLedger ledger, int set, List<ShardEntry> entries, long from, long firstSample) {
+    private static Refuse checkPosition(DataLedger ledger, int set, List<ShardEntry> entries, long from, long firstSample) {
         List<Segment> segments = ledger.sets().get(set).segments();
         if (segments.isEmpty()) {
             if (firstSample != 0) {
@@ -97,28 +97,28 @@ public final class AppendRule {
         return entries.isEmpty() || from >= current
                 ? null
                 : new Refuse(
-                        "sample " + from + ofSet(ledger, set) + " lies before the current segment, which begins at "
+                        "sample " + from + setSuffix(ledger, set) + " lies before the current segment, which begins at "
                                 + current + ": data that were decided cannot be changed");
     }
 
-    private static String ofSet(DataLedger ledger, int set) {
+    private static String setSuffix(DataLedger ledger, int set) {
         return ledger.sets().size() == 1 ? "" : " of set " + set;
     }
 
-    private static Refuse repetition(DataLedger ledger, List<Candidate> shards) {
-        Map<String, String> known = new HashMap<>();
+    private static Refuse checkDuplicates(DataLedger ledger, List<Candidate> shards) {
+        Map<String, String> ownerByHash = new HashMap<>();
         for (SetLedger set : ledger.sets()) {
             for (Segment segment : set.segments()) {
                 segment.shards()
                         .forEach(
-                                shard -> known.put(shard.sha256(), "segment " + segment.key() + " of the data ledger"));
+                                shard -> ownerByHash.put(shard.sha256(), "segment " + segment.key() + " of the data ledger"));
             }
         }
         List<String> repeated = new ArrayList<>();
         for (Candidate shard : shards) {
-            String where = known.putIfAbsent(shard.entry().sha256(), shard.name());
-            if (where != null) {
-                repeated.add(shard.name() + " has the same content as " + where);
+            String owner = ownerByHash.putIfAbsent(shard.entry().sha256(), shard.name());
+            if (owner != null) {
+                repeated.add(shard.name() + " has the same content as " + owner);
             }
         }
         return repeated.isEmpty()

@@ -45,7 +45,7 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
         return empty(List.of(1L));
     }
 
-    /** Returns an empty ledger with one set per weight; see {@link Mixture#wholeWeights}. */
+    /** Returns an empty ledger with one set per weight; see {@link Mixture#integerWeights}. */
     public static DataLedger empty(List<Long> weights) {
         return new DataLedger(
                 weights.stream().map(weight -> new SetLedger(weight, List.of())).toList(), List.of());
@@ -60,12 +60,12 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
 
     /** Returns a copy with a weight change appended. It replaces the last change if both start at the same sample. */
     DataLedger with(WeightChange change) {
-        List<WeightChange> longer = new ArrayList<>(changes);
-        if (!longer.isEmpty() && longer.get(longer.size() - 1).firstSample() == change.firstSample()) {
-            longer.remove(longer.size() - 1);
+        List<WeightChange> updated = new ArrayList<>(changes);
+        if (!updated.isEmpty() && updated.get(updated.size() - 1).firstSample() == change.firstSample()) {
+            updated.remove(updated.size() - 1);
         }
-        longer.add(change);
-        return new DataLedger(sets, longer);
+        updated.add(change);
+        return new DataLedger(sets, updated);
     }
 
     /**

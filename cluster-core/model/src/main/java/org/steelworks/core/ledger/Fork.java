@@ -26,7 +26,7 @@ public record Fork(String parent, long step, List<Change> changes) {
     }
 
     /** Returns a user-facing description of the parent, the step and the changes. */
-    public String sentence() {
+    public String describe() {
         return "forked from " + parent + " after step " + step
                 + (changes.isEmpty()
                         ? " without changes"

@@ -65,7 +65,7 @@ public final class Mixture {
      * @throws IllegalArgumentException if a weight is negative or not finite, if all are 0, or if the integers are too
      *     large
      */
-    public static List<Long> wholeWeights(List<Double> weights) {
+    public static List<Long> integerWeights(List<Double> weights) {
         List<BigDecimal> decimals = new ArrayList<>();
         int scale = Integer.MIN_VALUE;
         for (double weight : weights) {
@@ -76,18 +76,18 @@ public final class Mixture {
             scale = Math.max(scale, decimal.scale());
             decimals.add(decimal);
         }
-        List<BigInteger> whole = new ArrayList<>();
+        List<BigInteger> integers = new ArrayList<>();
         BigInteger divisor = BigInteger.ZERO;
         for (BigDecimal decimal : decimals) {
-            whole.add(decimal.setScale(scale).unscaledValue());
-            divisor = divisor.gcd(whole.get(whole.size() - 1));
+            integers.add(decimal.setScale(scale).unscaledValue());
+            divisor = divisor.gcd(integers.get(integers.size() - 1));
         }
         if (divisor.signum() == 0) {
             throw new IllegalArgumentException("all weights are 0: at least one set needs a weight above 0");
         }
         List<Long> reduced = new ArrayList<>();
         BigInteger sum = BigInteger.ZERO;
-        for (BigInteger number : whole) {
+        for (BigInteger number : integers) {
             sum = sum.add(number.divide(divisor));
             if (sum.bitLength() > SUM_BITS) {
                 throw new IllegalArgumentException(

@@ -13,7 +13,7 @@ public final class MixtureRule {
     /**
      * Decides whether {@code weights} can apply from sample {@code firstSample} on.
      *
-     * @param weights one per set, from {@link Mixture#wholeWeights}
+     * @param weights one per set, from {@link Mixture#integerWeights}
      */
     public static AppendRule.Decision decide(DataLedger ledger, List<Long> weights, long firstSample) {
         int sets = ledger.sets().size();
@@ -31,9 +31,9 @@ public final class MixtureRule {
         MixtureSchedule mixture = ledger.mixture();
         for (int set = 0; set < sets; set++) {
             List<Segment> segments = ledger.sets().get(set).segments();
-            long begun =
+            long segmentStart =
                     segments.isEmpty() ? 0 : segments.get(segments.size() - 1).firstSample();
-            if (mixture.count(set, firstSample) < begun) {
+            if (mixture.count(set, firstSample) < segmentStart) {
                 return decided(firstSample, "data were added to set " + set);
             }
         }
@@ -46,8 +46,8 @@ public final class MixtureRule {
                 "sets are drawn as " + proportion(weights) + " from sample " + firstSample + " of the run on");
     }
 
-    private static AppendRule.Refuse decided(long firstSample, String later) {
-        return new AppendRule.Refuse("after sample " + firstSample + " " + later
+    private static AppendRule.Refuse decided(long firstSample, String laterChange) {
+        return new AppendRule.Refuse("after sample " + firstSample + " " + laterChange
                 + " already: the order of samples that was decided cannot be changed");
     }
 

@@ -15,53 +15,53 @@ public final class MixtureSchedule {
     private final long[] firstSample;
     private final Mixture[] mixtures;
     /** The samples drawn from each set before each period of constant weights, indexed by period and set. */
-    private final long[][] before;
+    private final long[][] drawnBefore;
 
     /**
      * @param weights the initial weights
      * @param changes sorted by first sample, each with one weight per set
      */
     MixtureSchedule(List<Long> weights, List<WeightChange> changes) {
-        int parts = 1 + changes.size();
-        firstSample = new long[parts];
-        mixtures = new Mixture[parts];
-        before = new long[parts][weights.size()];
+        int periods = 1 + changes.size();
+        firstSample = new long[periods];
+        mixtures = new Mixture[periods];
+        drawnBefore = new long[periods][weights.size()];
         mixtures[0] = new Mixture(weights);
-        for (int part = 1; part < parts; part++) {
-            WeightChange change = changes.get(part - 1);
-            if (change.weights().size() != weights.size() || change.firstSample() < firstSample[part - 1]) {
+        for (int period = 1; period < periods; period++) {
+            WeightChange change = changes.get(period - 1);
+            if (change.weights().size() != weights.size() || change.firstSample() < firstSample[period - 1]) {
                 throw new IllegalArgumentException(change + " does not match a mixture of " + weights.size()
-                        + " sets whose newest weights apply from sample " + firstSample[part - 1]);
+                        + " sets whose newest weights apply from sample " + firstSample[period - 1]);
             }
-            firstSample[part] = change.firstSample();
-            mixtures[part] = new Mixture(change.weights());
+            firstSample[period] = change.firstSample();
+            mixtures[period] = new Mixture(change.weights());
             for (int set = 0; set < weights.size(); set++) {
-                before[part][set] = count(part - 1, set, firstSample[part]);
+                drawnBefore[period][set] = count(period - 1, set, firstSample[period]);
             }
         }
     }
 
     /** Returns the source of the run's sample with this 0-based index. */
     public Mixture.Draw at(long sample) {
-        int part = partOf(sample);
-        Mixture.Draw draw = mixtures[part].at(sample - firstSample[part]);
-        return new Mixture.Draw(draw.set(), before[part][draw.set()] + draw.sample());
+        int period = periodOf(sample);
+        Mixture.Draw draw = mixtures[period].at(sample - firstSample[period]);
+        return new Mixture.Draw(draw.set(), drawnBefore[period][draw.set()] + draw.sample());
     }
 
     /** How many of the first {@code samples} samples of the run come from set {@code set}. */
     public long count(int set, long samples) {
-        return count(partOf(samples), set, samples);
+        return count(periodOf(samples), set, samples);
     }
 
-    private long count(int part, int set, long samples) {
-        return before[part][set] + mixtures[part].count(set, samples - firstSample[part]);
+    private long count(int period, int set, long samples) {
+        return drawnBefore[period][set] + mixtures[period].count(set, samples - firstSample[period]);
     }
 
-    private int partOf(long sample) {
-        int part = firstSample.length - 1;
-        while (part > 0 && firstSample[part] > sample) {
-            part--;
+    private int periodOf(long sample) {
+        int period = firstSample.length - 1;
+        while (period > 0 && firstSample[period] > sample) {
+            period--;
         }
-        return part;
+        return period;
     }
 }

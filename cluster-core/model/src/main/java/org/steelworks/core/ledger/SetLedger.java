@@ -18,11 +18,11 @@ public record SetLedger(long weight, List<Segment> segments) {
         }
         segments = List.copyOf(segments);
         for (int i = 0; i < segments.size(); i++) {
-            checkJoin(segments.subList(0, i), segments.get(i));
+            checkContinuity(segments.subList(0, i), segments.get(i));
         }
     }
 
-    private static void checkJoin(List<Segment> before, Segment segment) {
+    private static void checkContinuity(List<Segment> before, Segment segment) {
         long from = before.isEmpty() ? 0 : before.get(before.size() - 1).firstSample();
         boolean misplaced = before.isEmpty() ? segment.firstSample() != 0 : segment.firstSample() < from;
         if (misplaced) {
@@ -39,9 +39,9 @@ public record SetLedger(long weight, List<Segment> segments) {
 
     /** Returns a copy with a segment appended. */
     public SetLedger with(Segment segment) {
-        List<Segment> longer = new ArrayList<>(segments);
-        longer.add(segment);
-        return new SetLedger(weight, longer);
+        List<Segment> updated = new ArrayList<>(segments);
+        updated.add(segment);
+        return new SetLedger(weight, updated);
     }
 
     /** Returns the total number of blocks. */
@@ -70,9 +70,9 @@ public record SetLedger(long weight, List<Segment> segments) {
         if (used <= last.firstPass()) {
             return last.firstPass() - used;
         }
-        long all = blocks(segments);
-        long intoPass = (used - last.firstPass()) % all;
-        return intoPass == 0 ? 0 : all - intoPass;
+        long totalBlocks = blocks(segments);
+        long intoPass = (used - last.firstPass()) % totalBlocks;
+        return intoPass == 0 ? 0 : totalBlocks - intoPass;
     }
 
     private static long blocks(List<Segment> segments) {

@@ -50,14 +50,14 @@ public final class ParameterInit {
         for (byte b : name.getBytes(StandardCharsets.UTF_8)) {
             hash = (hash ^ (b & 0xff)) * 0x100000001b3L;
         }
-        return finish(hash ^ finish(seed));
+        return splitMixFinalizer(hash ^ splitMixFinalizer(seed));
     }
 
     private static long mix(long key, long counter) {
-        return finish(finish(counter * 0x9e3779b97f4a7c15L + key) ^ key);
+        return splitMixFinalizer(splitMixFinalizer(counter * 0x9e3779b97f4a7c15L + key) ^ key);
     }
 
-    private static long finish(long z) {
+    private static long splitMixFinalizer(long z) {
         long x = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
         x = (x ^ (x >>> 27)) * 0x94d049bb133111ebL;
         return x ^ (x >>> 31);

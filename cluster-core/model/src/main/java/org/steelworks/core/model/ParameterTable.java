@@ -193,17 +193,17 @@ public final class ParameterTable {
         int d = spec.hiddenSize();
         int inner = spec.feedForward().innerSize();
         boolean senet = spec.feedForward().mlp() == MlpKind.SENET;
-        addOfExperts(
+        addPerExpert(
                 section,
                 LayerPart.MLP_IN,
                 prefix,
                 senet ? "gate_up_proj.weight" : "gate_proj.weight",
                 Shape.of(inner, d));
-        addOfExperts(section, LayerPart.MLP_IN, prefix, "up_proj.weight", Shape.of(inner, d));
+        addPerExpert(section, LayerPart.MLP_IN, prefix, "up_proj.weight", Shape.of(inner, d));
         if (senet) {
-            addOfExperts(section, LayerPart.MLP_OUT, prefix, "gate_down_proj.weight", Shape.of(d, inner));
+            addPerExpert(section, LayerPart.MLP_OUT, prefix, "gate_down_proj.weight", Shape.of(d, inner));
         }
-        addOfExperts(section, LayerPart.MLP_OUT, prefix, "down_proj.weight", Shape.of(d, inner));
+        addPerExpert(section, LayerPart.MLP_OUT, prefix, "down_proj.weight", Shape.of(d, inner));
         if (spec.feedForward().bias()) {
             section.add(LayerPart.MLP_IN_BIAS, prefix + "gate_proj.bias", Shape.of(inner), Parameter.Init.ZERO);
             section.add(LayerPart.MLP_IN_BIAS, prefix + "up_proj.bias", Shape.of(inner), Parameter.Init.ZERO);
@@ -211,7 +211,7 @@ public final class ParameterTable {
         }
     }
 
-    private void addOfExperts(Section section, LayerPart part, String prefix, String name, Shape shape) {
+    private void addPerExpert(Section section, LayerPart part, String prefix, String name, Shape shape) {
         if (spec.feedForward().kind() == FeedForwardKind.RAW) {
             section.add(part, prefix + name, shape, linear());
             return;
@@ -286,29 +286,29 @@ public final class ParameterTable {
         }
 
         void close() {
-            parts.forEach((part, ofPart) -> {
-                ofPart.forEach(entry -> add(part.kind(), entry.name, entry.shape, entry.init));
+            parts.forEach((part, partEntries) -> {
+                partEntries.forEach(entry -> add(part.kind(), entry.name, entry.shape, entry.init));
                 partLengths.put(
                         part,
-                        ofPart.stream()
+                        partEntries.stream()
                                 .mapToLong(entry -> entry.shape.elements())
                                 .sum());
             });
             for (Map.Entry<VectorKind, List<Entry>> kind : entries.entrySet()) {
-                Entry only = kind.getValue().get(0);
+                Entry firstEntry = kind.getValue().get(0);
                 boolean vocabulary = section == 0 || section == spec.layers() + 1;
-                if (vocabulary && only.shape.rank() == 2 && only.shape.elements() > maxVectorElements) {
-                    layOutInBlocks(kind.getKey(), only);
+                if (vocabulary && firstEntry.shape.rank() == 2 && firstEntry.shape.elements() > maxVectorElements) {
+                    layOutInBlocks(kind.getKey(), firstEntry);
                 } else {
                     layOut(kind.getKey(), kind.getValue());
                 }
             }
         }
 
-        private void layOut(VectorKind kind, List<Entry> ofKind) {
+        private void layOut(VectorKind kind, List<Entry> kindEntries) {
             int ordinal = vectors.size();
             long offset = 0;
-            for (Entry entry : ofKind) {
+            for (Entry entry : kindEntries) {
                 long length = entry.shape.elements();
                 pieces.add(new ParameterPiece(register(entry, offset), 0, ordinal, offset, length));
                 offset += length;

@@ -37,9 +37,9 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
 
     /** Combines reasons into a list, skipping empty ones. */
     public static Reason all(List<Reason> reasons) {
-        List<Reason> given =
+        List<Reason> nonEmpty =
                 reasons.stream().filter(reason -> !reason.isEmpty()).toList();
-        return given.isEmpty() ? NONE : given.size() == 1 ? given.get(0) : ReasonCode.LIST.of(given.toArray());
+        return nonEmpty.isEmpty() ? NONE : nonEmpty.size() == 1 ? nonEmpty.get(0) : ReasonCode.LIST.of(nonEmpty.toArray());
     }
 
     /** Combines this reason and another into a list. */
@@ -83,10 +83,10 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
         return render(ReasonCode::english, "; ");
     }
 
-    /** The sentence and its details in the language of {@code sentences}. An unknown code is shown with its arguments. */
-    public String render(Function<ReasonCode, String> sentences, String separator) {
+    /** The sentence and its details in the language of {@code templates}. An unknown code is shown with its arguments. */
+    public String render(Function<ReasonCode, String> templates, String separator) {
         List<String> values =
-                arguments.stream().map(one -> one.render(sentences, separator)).toList();
+                arguments.stream().map(argument -> argument.render(templates, separator)).toList();
         ReasonCode kind = ReasonCode.find(code).orElse(null);
         StringBuilder text = new StringBuilder();
         if (kind == null) {
@@ -97,10 +97,10 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
             text.append(String.join(separator, values));
         } else {
             text.append(PLACEHOLDER
-                    .matcher(sentences.apply(kind))
-                    .replaceAll(found -> Matcher.quoteReplacement(fill(found, values))));
+                    .matcher(templates.apply(kind))
+                    .replaceAll(match -> Matcher.quoteReplacement(fill(match, values))));
         }
-        details.forEach(detail -> text.append(separator).append(detail.render(sentences, separator)));
+        details.forEach(detail -> text.append(separator).append(detail.render(templates, separator)));
         return text.toString();
     }
 

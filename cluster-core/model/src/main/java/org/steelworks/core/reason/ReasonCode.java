@@ -331,7 +331,7 @@ public enum ReasonCode {
     /** A reason of this kind. An argument that is not a reason itself is taken as text. */
     public Reason of(Object... arguments) {
         List<Reason> all = Arrays.stream(arguments)
-                .map(one -> one instanceof Reason reason ? reason : Reason.plain(String.valueOf(one)))
+                .map(argument -> argument instanceof Reason reason ? reason : Reason.plain(String.valueOf(argument)))
                 .toList();
         return new Reason(key(), "", all, List.of());
     }

@@ -3,7 +3,7 @@ package org.steelworks.core.recipe;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
-import static org.steelworks.core.recipe.RecipeKeys.GIVEN_ROWS;
+import static org.steelworks.core.recipe.RecipeKeys.SFT_OR_DPO;
 import static org.steelworks.core.recipe.RecipeKeys.SFT;
 import static org.steelworks.core.recipe.RecipeKeys.TUNING;
 import static org.steelworks.core.recipe.RecipeKeys.key;
@@ -74,14 +74,14 @@ final class ExampleKeys {
                 "data.sequence_length",
                 COUNT,
                 builtIn(768L),
-                GIVEN_ROWS,
+                SFT_OR_DPO,
                 "Maximum sequence length of an example, in tokens.");
         key(
                 "data.too_long",
                 new ScalarTypes.Choice(
                         Arrays.stream(TooLong.values()).map(TooLong::key).toList()),
                 builtIn("drop"),
-                GIVEN_ROWS,
+                SFT_OR_DPO,
                 "An example longer than data.sequence_length is dropped, truncated with its turn markers kept (cut), "
                         + "or truncated exactly as LLaMA-Factory does.");
         key(

@@ -27,7 +27,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
     private static final String GIVEN = "given";
     private static final String SETS = "data.train";
     /** Path keys, for which only presence is compared. For a starting model on a hub, the commit is compared too. */
-    private static final Set<String> PLACES = Set.of(
+    private static final Set<String> PATH_KEYS = Set.of(
             "model.config",
             "model.init",
             "fork.run",
@@ -37,19 +37,19 @@ public record FixedRecipeKeys(Map<String, String> values) {
             "eval.model",
             "eval.data");
     /** Keys that affect neither weights nor samples. */
-    private static final Set<String> IDLE = Set.of("model.tokenizer", "prepare.trace", "prepare.trace_sample");
+    private static final Set<String> IGNORED_KEYS = Set.of("model.tokenizer", "prepare.trace", "prepare.trace_sample");
 
     public FixedRecipeKeys {
         values = Collections.unmodifiableMap(new TreeMap<>(values));
     }
 
-    static FixedRecipeKeys of(RunKind kind, RecipeValues read) {
+    static FixedRecipeKeys of(RunKind kind, RecipeValues recipeValues) {
         Map<String, String> values = new TreeMap<>();
-        for (Setting setting : read.settings(kind)) {
+        for (Setting setting : recipeValues.settings(kind)) {
             String key = setting.key();
-            boolean idle = key.startsWith("checkpoint.") || key.startsWith("cluster.") || IDLE.contains(key);
-            if (key.equals(THREADS) || !idle) {
-                values.put(key, text(setting, read.get(key)));
+            boolean ignored = key.startsWith("checkpoint.") || key.startsWith("cluster.") || IGNORED_KEYS.contains(key);
+            if (key.equals(THREADS) || !ignored) {
+                values.put(key, text(setting, recipeValues.get(key)));
             }
         }
         return new FixedRecipeKeys(values);
@@ -59,7 +59,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
         if (value instanceof HubName name && setting.key().equals(INIT)) {
             return name.toString();
         }
-        if (PLACES.contains(setting.key())) {
+        if (PATH_KEYS.contains(setting.key())) {
             return value == null ? "null" : GIVEN;
         }
         if (value instanceof List<?> list && !list.isEmpty() && list.get(0) instanceof ShardSource) {
@@ -76,27 +76,27 @@ public record FixedRecipeKeys(Map<String, String> values) {
         keys.addAll(run.values.keySet());
         List<String> differences = new ArrayList<>();
         for (String key : keys) {
-            String mine = values.getOrDefault(key, "not given");
-            String theirs = run.values.getOrDefault(key, "not given");
-            if (!mine.equals(theirs) && !maybeSameModel(key, mine, theirs)) {
-                differences.add(key + " is " + mine + ", the run has " + theirs + remark(key, mine, theirs));
+            String requested = values.getOrDefault(key, "not given");
+            String recorded = run.values.getOrDefault(key, "not given");
+            if (!requested.equals(recorded) && !maybeSameModel(key, requested, recorded)) {
+                differences.add(key + " is " + requested + ", the run has " + recorded + hint(key, requested, recorded));
             }
         }
         return differences;
     }
 
     /** A folder may hold a copy of a hub model. */
-    private static boolean maybeSameModel(String key, String mine, String theirs) {
-        List<String> both = List.of(mine, theirs);
+    private static boolean maybeSameModel(String key, String requested, String recorded) {
+        List<String> both = List.of(requested, recorded);
         return key.equals(INIT)
                 && both.contains(GIVEN)
                 && both.stream().anyMatch(text -> HubName.parse(text).isPresent());
     }
 
-    private static String remark(String key, String mine, String theirs) {
+    private static String hint(String key, String requested, String recorded) {
         return switch (key) {
             case SETS ->
-                sets(mine) == sets(theirs)
+                countSets(requested) == countSets(recorded)
                         ? " (`steel data mix` changes the mixture weights from the run's next steps; the recipe stays "
                                 + "unchanged)"
                         : "";
@@ -108,7 +108,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
         };
     }
 
-    private static int sets(String weights) {
+    private static int countSets(String weights) {
         return weights.split(",", -1).length;
     }
 }

@@ -2,20 +2,20 @@ package org.steelworks.core.recipe;
 
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
-import static org.steelworks.core.recipe.RecipeKeys.CLEANING;
+import static org.steelworks.core.recipe.RecipeKeys.PREPARE;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT_OR_ZERO;
 import static org.steelworks.core.recipe.RecipeKeys.MODEL;
 import static org.steelworks.core.recipe.RecipeKeys.PATH;
 import static org.steelworks.core.recipe.RecipeKeys.PATH_OR_NULL;
-import static org.steelworks.core.recipe.RecipeKeys.SCORING;
-import static org.steelworks.core.recipe.RecipeKeys.STAFFED;
+import static org.steelworks.core.recipe.RecipeKeys.EVAL;
+import static org.steelworks.core.recipe.RecipeKeys.CONFIGURES_WORKERS;
 import static org.steelworks.core.recipe.RecipeKeys.STEPS;
 import static org.steelworks.core.recipe.RecipeKeys.STEPS_OR_ZERO;
 import static org.steelworks.core.recipe.RecipeKeys.TOKENIZER;
 import static org.steelworks.core.recipe.RecipeKeys.TRAINING;
-import static org.steelworks.core.recipe.RecipeKeys.VERIFYING;
-import static org.steelworks.core.recipe.RecipeKeys.WORKING;
+import static org.steelworks.core.recipe.RecipeKeys.VERIFY;
+import static org.steelworks.core.recipe.RecipeKeys.USES_WORKERS;
 import static org.steelworks.core.recipe.RecipeKeys.choice;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
@@ -34,131 +34,131 @@ final class JobKeys {
                 "prepare.in",
                 new PathTypes.Paths(),
                 mustBeGiven(),
-                CLEANING,
+                PREPARE,
                 "Files, folders and s3:// URLs to clean, in order.");
         key(
                 "prepare.recipe",
                 PathTypes.operators(),
                 builtIn(PrepareSpec.STEEL_TEXT),
-                CLEANING,
+                PREPARE,
                 "Cleaning operators: the name of a built-in recipe, or a recipe file.");
-        key("prepare.skip_operators", new ListTypes.Texts(), builtIn(List.of()), CLEANING, "Operators to leave out.");
+        key("prepare.skip_operators", new ListTypes.Texts(), builtIn(List.of()), PREPARE, "Operators to leave out.");
         key(
                 "prepare.out",
                 PATH_OR_NULL,
                 builtIn(null),
-                CLEANING,
+                PREPARE,
                 "Output folder; null: give it to steel prepare with --out.");
         key(
                 "prepare.document",
                 new ScalarTypes.Choice(PrepareSpec.DOCUMENTS),
-                builtIn(PrepareSpec.BY_COMMAND),
-                CLEANING,
+                builtIn(PrepareSpec.AUTO),
+                PREPARE,
                 "How text files are split into documents; auto: by paragraph in jobs, by file in steel " + "prepare.");
         key(
                 "prepare.encoding",
                 new ScalarTypes.Choice(PrepareSpec.ENCODINGS),
-                builtIn(PrepareSpec.BY_COMMAND),
-                CLEANING,
+                builtIn(PrepareSpec.AUTO),
+                PREPARE,
                 "Encoding of all text files; auto: detected for each file.");
-        key("prepare.trace", new ScalarTypes.Switch(), builtIn(false), CLEANING, "Whether trace.jsonl is written.");
+        key("prepare.trace", new ScalarTypes.Switch(), builtIn(false), PREPARE, "Whether trace.jsonl is written.");
         key(
                 "prepare.trace_sample",
                 new ScalarTypes.Whole(0, 1_000_000),
                 builtIn(0L),
-                CLEANING,
+                PREPARE,
                 "Number of documents sampled for trace.jsonl; 0: all or none, according to prepare.trace.");
     }
 
     static void eval() {
-        key("eval.model", MODEL, mustBeGiven(), SCORING, "Model folder, hub name, checkpoint, run or RUN@STEP.");
+        key("eval.model", MODEL, mustBeGiven(), EVAL, "Model folder, hub name, checkpoint, run or RUN@STEP.");
         key(
                 "eval.tokenizer",
                 TOKENIZER,
                 builtIn(null),
-                SCORING,
+                EVAL,
                 "Folder or hub name of the tokenizer; null: the model's own.");
         key(
                 "eval.tasks",
                 new ListTypes.Texts(),
                 mustBeGiven(),
-                SCORING,
+                EVAL,
                 "Benchmarks to run: " + String.join(", ", EvaluationSpec.TASKS) + ".");
-        key("eval.data", PATH, mustBeGiven(), SCORING, "Folder with the benchmark data.");
-        key("eval.limit", STEPS_OR_ZERO, builtIn(0L), SCORING, "Maximum samples per task or subject; 0: all.");
-        key("eval.few_shot", COUNT_OR_ZERO, builtIn(0L), SCORING, "Number of few-shot examples in a prompt.");
+        key("eval.data", PATH, mustBeGiven(), EVAL, "Folder with the benchmark data.");
+        key("eval.limit", STEPS_OR_ZERO, builtIn(0L), EVAL, "Maximum samples per task or subject; 0: all.");
+        key("eval.few_shot", COUNT_OR_ZERO, builtIn(0L), EVAL, "Number of few-shot examples in a prompt.");
         key(
                 "eval.chat",
                 new ScalarTypes.Switch(),
                 builtIn(false),
-                SCORING,
+                EVAL,
                 "Whether cmmlu is scored by generated chat answers instead of the letters' probabilities.");
         key(
                 "eval.reasoned",
                 new ScalarTypes.Switch(),
                 builtIn(false),
-                SCORING,
+                EVAL,
                 "Whether ceval uses chain-of-thought prompts.");
         key(
                 "eval.partial",
                 new ScalarTypes.Switch(),
                 builtIn(false),
-                SCORING,
+                EVAL,
                 "Whether a benchmark is scored even if subjects are missing.");
         key(
                 "eval.letters",
                 new ScalarTypes.Switch(),
                 builtIn(false),
-                SCORING,
+                EVAL,
                 "Whether ceval is scored by the letters' probabilities instead of generated chat answers.");
         key(
                 "eval.style",
                 new ScalarTypes.Choice(EvaluationSpec.STYLES),
                 builtIn("original"),
-                SCORING,
+                EVAL,
                 "Prompt style: Steel-LLM's (original) or lm-evaluation-harness's (lm-eval).");
         key(
                 "eval.split",
                 new ScalarTypes.Choice(EvaluationSpec.SPLITS),
                 builtIn("usual"),
-                SCORING,
+                EVAL,
                 "Dataset split; usual: val for ceval, hellaswag, piqa and winogrande, test for the others.");
         key(
                 "eval.reward",
                 new ScalarTypes.Choice(EvaluationSpec.REWARDS),
                 builtIn(EvaluationSpec.EXACT),
-                SCORING,
+                EVAL,
                 "How the task examples is scored: by exact match or by a built-in reward of GRPO.");
         key(
                 "eval.checkpoints",
                 new ScalarTypes.Choice(EvaluationSpec.CHECKPOINTS),
                 builtIn("newest"),
-                SCORING,
+                EVAL,
                 "Which checkpoints of a run to evaluate: the newest, or all as they appear until the run " + "ends.");
         key(
                 "eval.device",
                 choice(TrainSpec.Device.values(), TrainSpec.Device::key),
                 builtIn("cpu"),
-                SCORING,
+                EVAL,
                 "Evaluation device: the CPU, or one NVIDIA GPU per worker.");
         key(
                 "eval.precision",
                 choice(TrainSpec.Precision.values(), TrainSpec.Precision::key),
                 builtIn("fp32"),
-                SCORING,
+                EVAL,
                 "Precision of the matrix products.");
     }
 
     static void verify() {
-        key("verify.run", PATH, mustBeGiven(), VERIFYING, "Folder of the run whose steps are recomputed.");
+        key("verify.run", PATH, mustBeGiven(), VERIFY, "Folder of the run whose steps are recomputed.");
         key(
                 "verify.checkpoints",
                 PATH_OR_NULL,
                 builtIn(null),
-                VERIFYING,
+                VERIFY,
                 "The run's checkpoint folder; null: the folder that the run uses.");
-        key("verify.from", STEPS, builtIn(1L), VERIFYING, "First step to compare with the run's ledger.");
-        key("verify.to", STEPS_OR_ZERO, builtIn(0L), VERIFYING, "Last step; 0: the newest in the ledger.");
+        key("verify.from", STEPS, builtIn(1L), VERIFY, "First step to compare with the run's ledger.");
+        key("verify.to", STEPS_OR_ZERO, builtIn(0L), VERIFY, "Last step; 0: the newest in the ledger.");
     }
 
     static void cluster() {
@@ -166,9 +166,9 @@ final class JobKeys {
                 "cluster.workers.min",
                 COUNT,
                 builtIn(1L),
-                STAFFED,
+                CONFIGURES_WORKERS,
                 "Minimum number of free workers needed to start the run.");
-        key("cluster.workers.max", COUNT, builtIn(8L), WORKING, "Maximum number of workers.");
+        key("cluster.workers.max", COUNT, builtIn(8L), USES_WORKERS, "Maximum number of workers.");
         key(
                 "cluster.replicas",
                 new ScalarTypes.Replicas(),
@@ -180,7 +180,7 @@ final class JobKeys {
                 "cluster.threads_per_worker",
                 new ScalarTypes.Whole(1, 1024),
                 builtIn(1L),
-                STAFFED,
+                CONFIGURES_WORKERS,
                 "CPU threads per worker. Results depend on this number. With train.device cuda, the default is "
                         + ClusterSpec.CUDA_THREADS + ".");
         key(

@@ -12,7 +12,7 @@ import org.steelworks.core.spec.VerificationSpec;
 final class JobSpecs {
     private JobSpecs() {}
 
-    static RunSpec cleaning(RecipeValues values) {
+    static RunSpec prepareSpec(RecipeValues values) {
         ClusterSpec cluster = cluster(values, 1, ClusterSpec.OtherMachines.WAIT);
         PrepareSpec prepare = new PrepareSpec(
                 values.list("prepare.in", String.class),
@@ -24,26 +24,26 @@ final class JobSpecs {
                 values.text("prepare.encoding"),
                 (boolean) values.get("prepare.trace"),
                 ((Long) values.get("prepare.trace_sample")).intValue());
-        values.refuseIfWrong();
+        values.throwIfInvalid();
         return new RunSpec.Prepare(prepare, cluster);
     }
 
-    static RunSpec verifying(RecipeValues values) {
-        long from = values.whole("verify.from");
-        long to = values.whole("verify.to");
+    static RunSpec verifySpec(RecipeValues values) {
+        long from = values.getLong("verify.from");
+        long to = values.getLong("verify.to");
         if (to != 0 && from > to) {
             values.contradiction(
                     "verify.from",
                     "the value " + from + " is after verify.to " + to,
                     "Set verify.to to the last step, or to 0 for the newest step in the ledger");
         }
-        values.refuseIfWrong();
+        values.throwIfInvalid();
         return new RunSpec.Verification(
                 new VerificationSpec(values.text("verify.run"), values.text("verify.checkpoints"), from, to),
-                new ClusterSpec(1, values.count("cluster.workers.max"), 1, 1, ClusterSpec.OtherMachines.WAIT));
+                new ClusterSpec(1, values.getInt("cluster.workers.max"), 1, 1, ClusterSpec.OtherMachines.WAIT));
     }
 
-    static RunSpec scoring(RecipeValues values) {
+    static RunSpec evalSpec(RecipeValues values) {
         ClusterSpec cluster = cluster(values, 1, ClusterSpec.OtherMachines.WAIT);
         List<String> tasks = values.list("eval.tasks", String.class);
         if (tasks.isEmpty()
@@ -69,15 +69,15 @@ final class JobSpecs {
                     "scoring by letter probabilities and scoring by chat answers are both selected",
                     "Leave out eval.chat and eval.reasoned, or eval.letters and the style lm-eval");
         }
-        values.refuseIfWrong();
+        values.throwIfInvalid();
         return new RunSpec.Evaluation(
                 new EvaluationSpec(
                         values.text("eval.model"),
                         values.text("eval.tokenizer"),
                         tasks,
                         values.text("eval.data"),
-                        values.whole("eval.limit"),
-                        values.count("eval.few_shot"),
+                        values.getLong("eval.limit"),
+                        values.getInt("eval.few_shot"),
                         chat,
                         reasoned,
                         (boolean) values.get("eval.partial"),
@@ -91,17 +91,17 @@ final class JobSpecs {
                 cluster);
     }
 
-    static ClusterSpec cluster(RecipeValues values, long replicas, ClusterSpec.OtherMachines others) {
-        long min = values.whole("cluster.workers.min");
-        long max = values.whole("cluster.workers.max");
+    static ClusterSpec cluster(RecipeValues values, long replicas, ClusterSpec.OtherMachines otherMachines) {
+        long min = values.getLong("cluster.workers.min");
+        long max = values.getLong("cluster.workers.max");
         if (min > max) {
             values.contradiction(
                     "cluster.workers.min",
                     "the value " + min + " is more than cluster.workers.max " + max,
                     "Make min at most max");
-            values.refuseIfWrong();
+            values.throwIfInvalid();
         }
         return new ClusterSpec(
-                (int) min, (int) max, (int) replicas, values.count("cluster.threads_per_worker"), others);
+                (int) min, (int) max, (int) replicas, values.getInt("cluster.threads_per_worker"), otherMachines);
     }
 }

@@ -49,7 +49,7 @@ public final class KeptInputs {
         this.run = run;
         this.values = values;
         this.recorded = RecipeReader.values(
-                RecipeReader.parsed(smallText(run.resolve(RECIPE)), RECIPE), RECIPE, run, Overrides.none(), false);
+                RecipeReader.parse(smallText(run.resolve(RECIPE)), RECIPE), RECIPE, run, Overrides.none(), false);
     }
 
     /** Whether the ledger in a folder has a line. Until then, the run may be started again with other inputs. */
@@ -91,7 +91,7 @@ public final class KeptInputs {
     /** The keys of a resolved recipe whose files the run in a folder no longer opens. */
     public static Set<String> replacedKeys(String resolvedYaml, Path run) {
         RecipeValues values =
-                RecipeReader.values(RecipeReader.parsed(resolvedYaml, RECIPE), RECIPE, run, Overrides.none(), false);
+                RecipeReader.values(RecipeReader.parse(resolvedYaml, RECIPE), RECIPE, run, Overrides.none(), false);
         if (!values.kind().trains() || !hasBegun(run)) {
             return Set.of();
         }
@@ -118,7 +118,7 @@ public final class KeptInputs {
     }
 
     private void apply() throws IOException {
-        boolean tunes = values.kind().tunes();
+        boolean tunes = values.kind().isFineTuning();
         if (tunes && !Files.exists(run.resolve("examples/rows.json"))) {
             // Missing rows must be re-encoded from the source files.
             return;
@@ -149,16 +149,16 @@ public final class KeptInputs {
      * project may have moved.
      */
     private boolean isUnchanged(String key) {
-        Object asked = values.get(key);
-        Object known = recorded.get(key);
-        if (asked == null || known == null || asked.equals(known)) {
-            return asked != null && known != null;
+        Object requested = values.get(key);
+        Object recordedValue = recorded.get(key);
+        if (requested == null || recordedValue == null || requested.equals(recordedValue)) {
+            return requested != null && recordedValue != null;
         }
-        Path path = Path.of(asked.toString());
+        Path path = Path.of(requested.toString());
         // a relative path such as models/base reads as a hub name once it is deleted
-        return known instanceof String original
-                && !S3Url.isUrl(asked.toString())
-                && (asked instanceof HubName
+        return recordedValue instanceof String original
+                && !S3Url.isUrl(requested.toString())
+                && (requested instanceof HubName
                         ? Path.of(original).endsWith(path)
                         : !Files.exists(StepName.folderOf(path))
                                 && Path.of(original).endsWith(path.getFileName()));
@@ -173,8 +173,8 @@ public final class KeptInputs {
         if (original.isAbsolute()) {
             files.addAll(List.of(original, original.resolve(MODEL_CONFIG)));
         }
-        String chosen = recorded.text("checkpoint.dir");
-        Path checkpoints = chosen == null ? run.resolve("checkpoints") : Path.of(chosen);
+        String configuredDir = recorded.text("checkpoint.dir");
+        Path checkpoints = configuredDir == null ? run.resolve("checkpoints") : Path.of(configuredDir);
         if (Files.isDirectory(checkpoints)) {
             Disk.list(checkpoints).forEach(checkpoint -> files.add(checkpoint.resolve("manifest.json")));
         }

@@ -103,7 +103,7 @@ final class ListTypes {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
             if (!(value instanceof YamlValue.Items items) || items.values().size() != 2) {
-                throw new WrongValue(value.place(), "is " + value.described());
+                throw new WrongValue(value.place(), "is " + value.describe());
             }
             return List.of(
                     RATE.read(items.values().get(0), folder),
@@ -123,17 +123,17 @@ final class ListTypes {
 
     /** A list of recipes, each a path or inline. They are parsed later, because each depends on the earlier ones. */
     record Stages() implements ValueType {
-        private static final int MOST = 32;
+        private static final int MAX_STAGES = 32;
 
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
             List<YamlValue> stages = value instanceof YamlValue.Items items ? items.values() : List.of();
-            if (stages.isEmpty() || stages.size() > MOST) {
-                throw new WrongValue(value.place(), "is " + value.described());
+            if (stages.isEmpty() || stages.size() > MAX_STAGES) {
+                throw new WrongValue(value.place(), "is " + value.describe());
             }
             for (YamlValue stage : stages) {
                 if (!(stage instanceof YamlValue.Fields || (stage instanceof Scalar path && path.text() != null))) {
-                    throw new WrongValue(stage.place(), "has " + stage.described() + " instead of a recipe");
+                    throw new WrongValue(stage.place(), "has " + stage.describe() + " instead of a recipe");
                 }
             }
             return stages;
@@ -141,12 +141,12 @@ final class ListTypes {
 
         @Override
         public String allowed() {
-            return "a list of 1 to " + MOST + " recipes, each a file or written inline";
+            return "a list of 1 to " + MAX_STAGES + " recipes, each a file or written inline";
         }
 
         @Override
         public ObjectNode schema() {
-            ObjectNode schema = typed("array").put("minItems", 1).put("maxItems", MOST);
+            ObjectNode schema = typed("array").put("minItems", 1).put("maxItems", MAX_STAGES);
             schema.putObject("items")
                     .putArray("anyOf")
                     .add(typed("string"))

@@ -52,11 +52,11 @@ final class LoraKeys {
      */
     static ModelSpec apply(RecipeValues values, ModelSpec model, boolean hasWeights) {
         ModelSpec base = model.base();
-        int rank = values.count(RANK);
+        int rank = values.getInt(RANK);
         if (rank == 0) {
-            if (values.written(RANK) == null && (values.written(ALPHA) != null || values.written(TARGETS) != null)) {
+            if (values.rawValue(RANK) == null && (values.rawValue(ALPHA) != null || values.rawValue(TARGETS) != null)) {
                 values.contradiction(
-                        values.written(ALPHA) != null ? ALPHA : TARGETS,
+                        values.rawValue(ALPHA) != null ? ALPHA : TARGETS,
                         "without lora.rank the run would train all weights",
                         "Add lora.rank, such as 16, or remove the section lora");
             }
@@ -68,43 +68,43 @@ final class LoraKeys {
                     "LoRA freezes the model, and without model.init its weights would stay random",
                     "Name a pretrained model with model.init, or remove the section lora");
         }
-        LoraSpec all = LoraSpec.onAll(base, rank, values.decimal(ALPHA));
+        LoraSpec allLinear = LoraSpec.onAll(base, rank, values.getDouble(ALPHA));
         List<String> targets = new ArrayList<>();
         List<String> modules = IntStream.range(0, base.layers())
                 .boxed()
                 .flatMap(layer -> LoraSpec.adaptable(base).stream().map(name -> LoraSpec.module(layer, name)))
                 .toList();
         for (String target : values.list(TARGETS, String.class)) {
-            targets.addAll(target.equals(ALL_LINEAR) ? all.targets() : List.of(target));
+            targets.addAll(target.equals(ALL_LINEAR) ? allLinear.targets() : List.of(target));
         }
         targets.stream()
                 .distinct()
                 .filter(target -> modules.stream().noneMatch(module -> LoraSpec.selects(target, module)))
                 .limit(MAX_EXPLAINED_TARGETS)
-                .forEach(target -> refuse(values, base, target, all.targets()));
-        return base.withLora(new LoraSpec(rank, all.alpha(), targets));
+                .forEach(target -> refuse(values, base, target, allLinear.targets()));
+        return base.withLora(new LoraSpec(rank, allLinear.alpha(), targets));
     }
 
     private static void refuse(RecipeValues values, ModelSpec model, String target, List<String> known) {
-        String choose = "Choose from " + String.join(", ", known);
+        String choicesHint = "Choose from " + String.join(", ", known);
         if (LoraSpec.selects(target, "model.embed_tokens") || target.equals("lm_head")) {
             values.contradiction(
                     TARGETS,
                     "the target " + target + " is the " + (target.equals("lm_head") ? "head" : "embedding")
                             + ", which cannot have an adapter",
-                    choose + ", or train all weights");
+                    choicesHint + ", or train all weights");
         } else if (!model.feedForward().isSwiGlu() && isInFeedForward(model, target)) {
             values.contradiction(
                     TARGETS,
                     "the target " + target + " is in one of Steel-LLM's mixtures, which cannot have an adapter",
-                    choose + ", or train all weights");
+                    choicesHint + ", or train all weights");
         } else {
             values.contradiction(
                     TARGETS,
                     "the target " + target + " names no linear layer of the model",
                     NearestName.of(target, Set.copyOf(known))
                             .map(name -> "Did you mean " + name + "?")
-                            .orElse(choose));
+                            .orElse(choicesHint));
         }
     }
 

@@ -27,17 +27,17 @@ public final class ModelConfigReader {
      * Reads a configuration. One is read at a time, because the largest takes tens of megabytes while it is checked.
      *
      * @param json text of the file
-     * @param where path of the file, named in errors
+     * @param sourceName path of the file, named in errors
      * @throws IllegalArgumentException naming file, key, value and what is expected
      */
-    public static synchronized ModelSpec read(String json, String where) {
-        if (!(CanonicalJson.read(json, where) instanceof ObjectNode config)) {
-            throw new IllegalArgumentException(where + ": a JSON object was expected");
+    public static synchronized ModelSpec read(String json, String sourceName) {
+        if (!(CanonicalJson.read(json, sourceName) instanceof ObjectNode config)) {
+            throw new IllegalArgumentException(sourceName + ": a JSON object was expected");
         }
         try {
             return ModelFamilies.read(config);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(where + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException(sourceName + ": " + e.getMessage(), e);
         }
     }
 

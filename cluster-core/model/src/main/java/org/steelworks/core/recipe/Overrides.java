@@ -23,40 +23,40 @@ public record Overrides(List<String> options, Map<String, String> environment) {
      * {@code train.steps} in the second stage.
      */
     Overrides ofStage(int number) {
-        String option = option(number);
-        String variable = variable(number);
+        String optionPrefix = optionPrefix(number);
+        String variablePrefix = variablePrefix(number);
         List<String> stageOptions = new ArrayList<>();
         options.stream()
                 .map(String::strip)
-                .filter(text -> text.startsWith(option))
-                .forEach(text -> stageOptions.add(text.substring(option.length())));
+                .filter(text -> text.startsWith(optionPrefix))
+                .forEach(text -> stageOptions.add(text.substring(optionPrefix.length())));
         Map<String, String> stageVariables = new HashMap<>();
         environment.forEach((name, text) -> {
-            if (name.startsWith(variable)) {
-                stageVariables.put("STEEL_" + name.substring(variable.length()), text);
+            if (name.startsWith(variablePrefix)) {
+                stageVariables.put("STEEL_" + name.substring(variablePrefix.length()), text);
             }
         });
         return new Overrides(stageOptions, stageVariables);
     }
 
     /** Returns a copy without the overrides of stages 1 to {@code stages}. */
-    Overrides without(int stages) {
-        List<String> others = new ArrayList<>(options);
+    Overrides withoutStages(int stages) {
+        List<String> remaining = new ArrayList<>(options);
         Map<String, String> variables = new HashMap<>(environment);
         for (int number = 1; number <= stages; number++) {
-            String option = option(number);
-            String variable = variable(number);
-            others.removeIf(text -> text.strip().startsWith(option));
-            variables.keySet().removeIf(name -> name.startsWith(variable));
+            String optionPrefix = optionPrefix(number);
+            String variablePrefix = variablePrefix(number);
+            remaining.removeIf(text -> text.strip().startsWith(optionPrefix));
+            variables.keySet().removeIf(name -> name.startsWith(variablePrefix));
         }
-        return new Overrides(others, variables);
+        return new Overrides(remaining, variables);
     }
 
-    private static String option(int stage) {
+    private static String optionPrefix(int stage) {
         return RecipeKeys.STAGES + "." + stage + ".";
     }
 
-    private static String variable(int stage) {
+    private static String variablePrefix(int stage) {
         return "STEEL_STAGES__" + stage + "__";
     }
 

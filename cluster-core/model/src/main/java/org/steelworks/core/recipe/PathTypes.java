@@ -53,8 +53,8 @@ final class PathTypes {
 
         @Override
         public String allowed() {
-            String named = words.isEmpty() ? "" : String.join(", ", words) + " or ";
-            return named + "a path" + (nullable ? " or null" : "");
+            String keywordPrefix = words.isEmpty() ? "" : String.join(", ", words) + " or ";
+            return keywordPrefix + "a path" + (nullable ? " or null" : "");
         }
 
         @Override

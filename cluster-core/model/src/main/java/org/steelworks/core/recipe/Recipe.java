@@ -45,7 +45,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
     private <T extends RunSpec> T specAs(Class<T> type, String kinds) {
         if (!type.isInstance(spec)) {
             throw new IllegalArgumentException(
-                    place("kind") + ": the recipe is of kind " + spec.kind().key() + "; give one of kind " + kinds);
+                    location("kind") + ": the recipe is of kind " + spec.kind().key() + "; give one of kind " + kinds);
         }
         return type.cast(spec);
     }
@@ -76,7 +76,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
     }
 
     /** Returns the location at which a key was set, for error messages. */
-    public String place(String key) {
+    public String location(String key) {
         return settings.stream()
                 .filter(setting -> setting.key().equals(key))
                 .map(Setting::origin)
@@ -87,7 +87,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
 
     private String yaml(boolean origins, boolean allKeys) {
         StringBuilder out = new StringBuilder();
-        String[] open = {};
+        String[] openSections = {};
         for (Setting setting : settings) {
             if (!allKeys
                     && setting.origin().kind() == Origin.Kind.BUILT_IN
@@ -96,7 +96,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
             }
             String[] parts = setting.key().split("\\.");
             int shared = 0;
-            while (shared < open.length && shared < parts.length - 1 && open[shared].equals(parts[shared])) {
+            while (shared < openSections.length && shared < parts.length - 1 && openSections[shared].equals(parts[shared])) {
                 shared++;
             }
             for (int depth = shared; depth < parts.length - 1; depth++) {
@@ -108,7 +108,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
                 out.append("  # ").append(setting.origin());
             }
             out.append('\n');
-            open = java.util.Arrays.copyOf(parts, parts.length - 1);
+            openSections = java.util.Arrays.copyOf(parts, parts.length - 1);
         }
         if (!stages.isEmpty()) {
             out.append(RecipeKeys.STAGES).append(":\n");

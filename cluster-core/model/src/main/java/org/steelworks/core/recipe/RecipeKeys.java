@@ -24,20 +24,20 @@ final class RecipeKeys {
     static final Set<RunKind> SFT = EnumSet.of(RunKind.SFT);
     static final Set<RunKind> DPO = EnumSet.of(RunKind.DPO);
     static final Set<RunKind> GRPO = EnumSet.of(RunKind.GRPO);
-    static final Set<RunKind> GIVEN_ROWS = EnumSet.of(RunKind.SFT, RunKind.DPO);
+    static final Set<RunKind> SFT_OR_DPO = EnumSet.of(RunKind.SFT, RunKind.DPO);
     /** The run kinds whose loss is token cross-entropy. */
-    static final Set<RunKind> BY_TOKENS = EnumSet.of(RunKind.PRETRAIN, RunKind.SFT);
+    static final Set<RunKind> CROSS_ENTROPY = EnumSet.of(RunKind.PRETRAIN, RunKind.SFT);
 
-    static final Set<RunKind> CLEANING = EnumSet.of(RunKind.PREPARE);
-    static final Set<RunKind> SCORING = EnumSet.of(RunKind.EVAL);
-    static final Set<RunKind> VERIFYING = EnumSet.of(RunKind.VERIFY);
+    static final Set<RunKind> PREPARE = EnumSet.of(RunKind.PREPARE);
+    static final Set<RunKind> EVAL = EnumSet.of(RunKind.EVAL);
+    static final Set<RunKind> VERIFY = EnumSet.of(RunKind.VERIFY);
     private static final Set<RunKind> PIPELINE = EnumSet.of(RunKind.PIPELINE);
     private static final Set<RunKind> ANY = EnumSet.allOf(RunKind.class);
     /** The run kinds that use workers directly. */
-    static final Set<RunKind> WORKING = EnumSet.complementOf(EnumSet.of(RunKind.PIPELINE));
+    static final Set<RunKind> USES_WORKERS = EnumSet.complementOf(EnumSet.of(RunKind.PIPELINE));
 
     /** The run kinds whose worker settings come from their own recipe rather than from another run's. */
-    static final Set<RunKind> STAFFED = EnumSet.complementOf(EnumSet.of(RunKind.PIPELINE, RunKind.VERIFY));
+    static final Set<RunKind> CONFIGURES_WORKERS = EnumSet.complementOf(EnumSet.of(RunKind.PIPELINE, RunKind.VERIFY));
 
     static final ValueType COUNT = new ScalarTypes.Whole(1, Integer.MAX_VALUE);
     static final ValueType COUNT_OR_ZERO = new ScalarTypes.Whole(0, Integer.MAX_VALUE);
@@ -56,7 +56,7 @@ final class RecipeKeys {
      * Keys that older resolved recipes lack. They are written only if set explicitly, so that a recipe resolves to the
      * same text in every build and a resent request is recognized as a duplicate.
      */
-    private static final Set<String> ONLY_WHERE_GIVEN = Set.of(
+    private static final Set<String> WRITTEN_ONLY_IF_SET = Set.of(
             "cluster.other_machines",
             "data.system",
             "data.thinking",
@@ -122,7 +122,7 @@ final class RecipeKeys {
 
     /** Whether a resolved recipe contains the key even if it has its default value. */
     static boolean alwaysWritten(String path) {
-        return !ONLY_WHERE_GIVEN.contains(path)
+        return !WRITTEN_ONLY_IF_SET.contains(path)
                 && !path.startsWith(FieldRole.SECTION)
                 && !path.startsWith(LoraKeys.SECTION);
     }
@@ -148,8 +148,8 @@ final class RecipeKeys {
     static Set<String> children(String section) {
         String prefix = section.isEmpty() ? "" : section + ".";
         Set<String> names = new LinkedHashSet<>();
-        for (RecipeKey one : KEYS) {
-            String key = one.path();
+        for (RecipeKey declared : KEYS) {
+            String key = declared.path();
             if (key.startsWith(prefix)) {
                 int end = key.indexOf('.', prefix.length());
                 names.add(key.substring(prefix.length(), end < 0 ? key.length() : end));

@@ -84,7 +84,7 @@ public final class RecipeReader {
      * Returns a reader for an existing run. A hub name without a commit gets the commit in the run's resolved recipe.
      */
     public RecipeReader resuming(String resolvedYaml, Path dir) {
-        return withHub(hub.keeping(hubNames(resolvedYaml, "recipe of the run", dir)))
+        return withHub(hub.withRecordedCommits(hubNames(resolvedYaml, "recipe of the run", dir)))
                 .forRun(dir);
     }
 
@@ -121,12 +121,12 @@ public final class RecipeReader {
      * @throws RecipeException if the recipe is invalid
      */
     public Recipe read(String text, String name, Path folder, Overrides overrides) {
-        return TemplateDefault.ofModel(read(parsed(text, name), name, folder, overrides, null), templates);
+        return TemplateDefault.ofModel(read(parse(text, name), name, folder, overrides, null), templates);
     }
 
-    /** @param before the previous stage's model if the recipe is a later stage of a pipeline, otherwise null */
-    private Recipe read(YamlValue root, String name, Path folder, Overrides overrides, ModelSpec before) {
-        RecipeValues values = values(root, name, folder, overrides, before != null);
+    /** @param previousModel the previous stage's model if the recipe is a later stage of a pipeline, otherwise null */
+    private Recipe read(YamlValue root, String name, Path folder, Overrides overrides, ModelSpec previousModel) {
+        RecipeValues values = values(root, name, folder, overrides, previousModel != null);
         RunKind kind = values.kind();
         if (kind.trains()) {
             KeptInputs.apply(values, run == null ? folder : run);
@@ -136,10 +136,10 @@ public final class RecipeReader {
         List<Recipe> stages = kind == RunKind.PIPELINE ? stages(values, name, folder, overrides) : List.of();
         RunSpec spec =
                 switch (kind) {
-                    case PREPARE -> JobSpecs.cleaning(values);
-                    case PRETRAIN, SFT, DPO, GRPO -> new TrainingSpecs(modelConfigs).build(kind, values, before);
-                    case EVAL -> JobSpecs.scoring(values);
-                    case VERIFY -> JobSpecs.verifying(values);
+                    case PREPARE -> JobSpecs.prepareSpec(values);
+                    case PRETRAIN, SFT, DPO, GRPO -> new TrainingSpecs(modelConfigs).build(kind, values, previousModel);
+                    case EVAL -> JobSpecs.evalSpec(values);
+                    case VERIFY -> JobSpecs.verifySpec(values);
                     case PIPELINE -> new RunSpec.Pipeline(UNUSED);
                 };
         return new Recipe(spec, values.settings(kind), stages);
@@ -147,15 +147,15 @@ public final class RecipeReader {
 
     private List<Recipe> stages(RecipeValues values, String name, Path folder, Overrides overrides) {
         List<Recipe> stages = new ArrayList<>();
-        ModelSpec before = null;
-        for (Object given : (List<?>) values.get(RecipeKeys.STAGES)) {
-            YamlValue stage = (YamlValue) given;
+        ModelSpec previousModel = null;
+        for (Object element : (List<?>) values.get(RecipeKeys.STAGES)) {
+            YamlValue stage = (YamlValue) element;
             int number = stages.size() + 1;
             try {
-                Recipe read = stage(source(stage, name, folder), number, folder, overrides.ofStage(number), before);
-                requireOwnMirror(read, stages);
-                stages.add(read);
-                before = read.spec().kind().trains() ? read.training().model().spec() : before;
+                Recipe recipe = stage(source(stage, name, folder), number, folder, overrides.ofStage(number), previousModel);
+                requireOwnMirror(recipe, stages);
+                stages.add(recipe);
+                previousModel = recipe.spec().kind().trains() ? recipe.training().model().spec() : previousModel;
             } catch (RecipeException e) {
                 // Later stages start from this stage's model, so they cannot be checked.
                 throw ofStage(number, e);
@@ -173,7 +173,7 @@ public final class RecipeReader {
                                 mirror.equals(Setting.texts(other.settings()).get(key)))) {
             throw new RecipeException(List.of(new RecipeProblem(
                     Code.CONTRADICTION,
-                    stage.place(key),
+                    stage.location(key),
                     key,
                     "an earlier stage has the same mirror",
                     "Give each stage its own")));
@@ -189,7 +189,7 @@ public final class RecipeReader {
     public static Map<Path, CheckpointSpec> checkpoints(Path file, Overrides overrides, Path dir) {
         String name = file.toString();
         Path folder = file.toAbsolutePath().normalize().getParent();
-        RecipeValues values = values(parsed(text(file), name), name, folder, overrides, false);
+        RecipeValues values = values(parse(text(file), name), name, folder, overrides, false);
         if (values.kind() != RunKind.PIPELINE) {
             return values.kind().trains() ? Map.of(dir, TrainingSpecs.checkpoint(values)) : Map.of();
         }
@@ -210,17 +210,17 @@ public final class RecipeReader {
         return runs;
     }
 
-    static RecipeException ofStage(int number, RecipeException refused) {
-        return new RecipeException(refused.problems().stream()
+    static RecipeException ofStage(int number, RecipeException cause) {
+        return new RecipeException(cause.problems().stream()
                 .map(problem -> problem.ofStage(number))
                 .toList());
     }
 
-    private Recipe stage(Source source, int number, Path folder, Overrides overrides, ModelSpec before) {
-        RunKind kind = values(source.root(), source.name(), source.folder(), overrides, before != null)
+    private Recipe stage(Source source, int number, Path folder, Overrides overrides, ModelSpec previousModel) {
+        RunKind kind = values(source.root(), source.name(), source.folder(), overrides, previousModel != null)
                 .kind();
         return forRun((run == null ? folder : run).resolve(number + "-" + kind.key()))
-                .read(source.root(), source.name(), source.folder(), overrides, before);
+                .read(source.root(), source.name(), source.folder(), overrides, previousModel);
     }
 
     /** A parsed recipe, its name in error messages, and the base for its relative paths. */
@@ -229,23 +229,23 @@ public final class RecipeReader {
     private static Source source(YamlValue stage, String name, Path folder) {
         YamlValue root = stage;
         String file = name;
-        Path place = folder;
+        Path baseFolder = folder;
         if (stage instanceof YamlValue.Scalar path) {
             Path absolute = folder.resolve(path.text()).toAbsolutePath().normalize();
             file = path.text();
-            place = absolute.getParent();
-            root = parsed(text(absolute), file);
+            baseFolder = absolute.getParent();
+            root = parse(text(absolute), file);
         }
         requireStage(root);
-        return new Source(root, file, place);
+        return new Source(root, file, baseFolder);
     }
 
     /** Refuses a recipe of a kind that cannot be a stage. */
     static void requireStage(YamlValue root) {
         if (root instanceof YamlValue.Fields fields
                 && fields.fields().containsKey("kind")
-                && fields.fields().get("kind").value() instanceof YamlValue.Scalar word) {
-            refuseStage(word);
+                && fields.fields().get("kind").value() instanceof YamlValue.Scalar kindValue) {
+            refuseStage(kindValue);
         }
     }
 
@@ -255,19 +255,19 @@ public final class RecipeReader {
      */
     public List<HubUse> hubNames(String text, String name, Path folder) {
         try {
-            return hubNames(new Source(parsed(text, name), name, folder), false);
+            return hubNames(new Source(parse(text, name), name, folder), false);
         } catch (RecipeException e) {
             return List.of();
         }
     }
 
-    private static List<HubUse> hubNames(Source source, boolean follows) {
-        RecipeValues values = values(source.root(), source.name(), source.folder(), Overrides.none(), follows);
+    private static List<HubUse> hubNames(Source source, boolean inheritsModel) {
+        RecipeValues values = values(source.root(), source.name(), source.folder(), Overrides.none(), inheritsModel);
         List<HubUse> uses = values.hubNames(values.kind());
         boolean trained = false;
         if (values.get(RecipeKeys.STAGES) instanceof List<?> stages) {
-            for (Object given : stages) {
-                Source stage = source((YamlValue) given, source.name(), source.folder());
+            for (Object element : stages) {
+                Source stage = source((YamlValue) element, source.name(), source.folder());
                 uses.addAll(hubNames(stage, trained));
                 trained = trained
                         || values(stage.root(), stage.name(), stage.folder(), Overrides.none(), false)
@@ -295,9 +295,9 @@ public final class RecipeReader {
         }
     }
 
-    private static RecipeException refusedStage(YamlValue kind, String what, String hint) {
-        String place = kind.place().toString();
-        return new RecipeException(List.of(new RecipeProblem(Code.CONTRADICTION, place, "kind", what, hint)));
+    private static RecipeException refusedStage(YamlValue kind, String message, String hint) {
+        String location = kind.place().toString();
+        return new RecipeException(List.of(new RecipeProblem(Code.CONTRADICTION, location, "kind", message, hint)));
     }
 
     /**
@@ -307,7 +307,7 @@ public final class RecipeReader {
      * @throws RecipeException if the recipe is invalid
      */
     public FixedRecipeKeys fixedKeys(String resolvedYaml, String name, Path folder) {
-        RecipeValues values = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false);
+        RecipeValues values = values(parse(resolvedYaml, name), name, folder, Overrides.none(), false);
         return FixedRecipeKeys.of(values.kind(), values);
     }
 
@@ -317,7 +317,7 @@ public final class RecipeReader {
      * @throws RecipeException if the recipe is invalid
      */
     public static Map<String, String> texts(String resolvedYaml, String name, Path folder) {
-        RecipeValues values = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false);
+        RecipeValues values = values(parse(resolvedYaml, name), name, folder, Overrides.none(), false);
         return Setting.texts(values.settings(values.kind()));
     }
 
@@ -327,7 +327,7 @@ public final class RecipeReader {
      * @throws RecipeException if the recipe is invalid
      */
     public static ForkSpec fork(String resolvedYaml, String name, Path folder) {
-        return TrainingSpecs.fork(values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false));
+        return TrainingSpecs.fork(values(parse(resolvedYaml, name), name, folder, Overrides.none(), false));
     }
 
     /**
@@ -336,12 +336,12 @@ public final class RecipeReader {
      * @throws RecipeException if the recipe is invalid
      */
     public String tokenizer(String resolvedYaml, String name, Path folder) {
-        Object named = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false)
+        Object tokenizer = values(parse(resolvedYaml, name), name, folder, Overrides.none(), false)
                 .get("model.tokenizer");
-        if (named instanceof HubName pinned) {
+        if (tokenizer instanceof HubName pinned) {
             return hub.folder(pinned).toString();
         }
-        return named == null ? null : S3Cache.ofProcess().local((String) named);
+        return tokenizer == null ? null : S3Cache.ofProcess().local((String) tokenizer);
     }
 
     /**
@@ -351,34 +351,34 @@ public final class RecipeReader {
      * @throws RecipeException if an option is invalid
      */
     public static ObjectiveSpec objective(RunKind kind, List<String> options) {
-        String needed = "kind: " + kind.key()
+        String minimalRecipe = "kind: " + kind.key()
                 + "\nmodel: {init: model}\ndata: {train: [{path: rows}]}\ntrain: {global_batch: 1}\n";
-        RecipeValues values = values(parsed(needed, ""), "", Path.of(""), new Overrides(options, Map.of()), false);
+        RecipeValues values = values(parse(minimalRecipe, ""), "", Path.of(""), new Overrides(options, Map.of()), false);
         return TuningKeys.objective(kind, values);
     }
 
-    static YamlValue parsed(String text, String name) {
+    static YamlValue parse(String text, String name) {
         if (text.length() > MAX_BYTES) {
             throw unreadable(Path.of(name), "it is larger than " + MAX_BYTES + " bytes", "Is it a recipe?");
         }
         return YamlText.parse(text, line -> new Place(Origin.Kind.FILE, name, line));
     }
 
-    /** @param follows whether the recipe starts from an earlier stage's model instead of the model that it names */
-    static RecipeValues values(YamlValue root, String name, Path folder, Overrides overrides, boolean follows) {
+    /** @param inheritsModel whether the recipe starts from an earlier stage's model instead of the model that it names */
+    static RecipeValues values(YamlValue root, String name, Path folder, Overrides overrides, boolean inheritsModel) {
         RecipeValues values = new RecipeValues(name);
         values.addFile(root);
-        Overrides own = overrides.without(values.stages());
-        values.addEnvironment(own.environment());
-        values.addOptions(own.options());
+        Overrides topLevelOverrides = overrides.withoutStages(values.stages());
+        values.addEnvironment(topLevelOverrides.environment());
+        values.addOptions(topLevelOverrides.options());
         RunKind kind = values.kind();
         if (kind != null) {
-            if (follows) {
-                values.leaveOpen(kind == RunKind.EVAL ? "eval.model" : TrainingSpecs.INIT);
+            if (inheritsModel) {
+                values.markInherited(kind == RunKind.EVAL ? "eval.model" : TrainingSpecs.INIT);
             }
             values.readAll(kind, folder);
         }
-        values.refuseIfWrong();
+        values.throwIfInvalid();
         return values;
     }
 
@@ -398,7 +398,7 @@ public final class RecipeReader {
         }
     }
 
-    private static RecipeException unreadable(Path file, String what, String hint) {
-        return new RecipeException(List.of(new RecipeProblem(Code.UNREADABLE, file.toString(), "", what, hint)));
+    private static RecipeException unreadable(Path file, String message, String hint) {
+        return new RecipeException(List.of(new RecipeProblem(Code.UNREADABLE, file.toString(), "", message, hint)));
     }
 }

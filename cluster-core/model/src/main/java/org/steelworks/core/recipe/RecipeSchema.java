@@ -16,15 +16,15 @@ public final class RecipeSchema {
         ObjectNode root = JsonNodeFactory.instance.objectNode();
         root.put("$schema", "https://json-schema.org/draft/2020-12/schema");
         root.put("title", "Steelworks recipe");
-        open(root);
+        initObject(root);
         root.putArray("required").add("kind");
         for (RecipeKey key : RecipeKeys.all()) {
-            ObjectNode at = root;
+            ObjectNode parent = root;
             String[] parts = key.path().split("\\.");
             for (int i = 0; i < parts.length - 1; i++) {
-                at = section(at, parts[i]);
+                parent = section(parent, parts[i]);
             }
-            add((ObjectNode) at.get("properties"), key);
+            add((ObjectNode) parent.get("properties"), key);
         }
         return root.toPrettyString() + "\n";
     }
@@ -36,21 +36,21 @@ public final class RecipeSchema {
         ObjectNode next = property(key);
         if (!(properties.get(key.name()) instanceof ObjectNode earlier)) {
             properties.set(key.name(), next);
-        } else if (earlier.size() == 1 && earlier.path("anyOf") instanceof ArrayNode all) {
-            all.add(next);
+        } else if (earlier.size() == 1 && earlier.path("anyOf") instanceof ArrayNode alternatives) {
+            alternatives.add(next);
         } else if (!earlier.equals(next)) {
-            ObjectNode either = JsonNodeFactory.instance.objectNode();
-            either.putArray("anyOf").add(earlier).add(next);
-            properties.set(key.name(), either);
+            ObjectNode union = JsonNodeFactory.instance.objectNode();
+            union.putArray("anyOf").add(earlier).add(next);
+            properties.set(key.name(), union);
         }
     }
 
     private static ObjectNode section(ObjectNode parent, String name) {
         ObjectNode properties = (ObjectNode) parent.get("properties");
-        return properties.has(name) ? (ObjectNode) properties.get(name) : open(properties.putObject(name));
+        return properties.has(name) ? (ObjectNode) properties.get(name) : initObject(properties.putObject(name));
     }
 
-    private static ObjectNode open(ObjectNode node) {
+    private static ObjectNode initObject(ObjectNode node) {
         node.put("type", "object").put("additionalProperties", false).putObject("properties");
         return node;
     }

@@ -47,17 +47,17 @@ public final class RecipeUses {
      * @throws RecipeException if a key is unknown, missing or of the wrong type
      */
     public static List<RecipeUse> of(String text, String name, Path folder, StageFiles files) {
-        RecipeUses found = new RecipeUses(files);
-        found.add(RecipeReader.parsed(text, name), name, folder, "", false);
-        return List.copyOf(found.uses);
+        RecipeUses collector = new RecipeUses(files);
+        collector.add(RecipeReader.parse(text, name), name, folder, "", false);
+        return List.copyOf(collector.uses);
     }
 
-    /** @param follows whether it is a stage that starts from the model of an earlier one */
-    private RunKind add(YamlValue root, String name, Path folder, String prefix, boolean follows) {
+    /** @param inheritsModel whether it is a stage that starts from the model of an earlier one */
+    private RunKind add(YamlValue root, String name, Path folder, String prefix, boolean inheritsModel) {
         if (!prefix.isEmpty()) {
             RecipeReader.requireStage(root);
         }
-        RecipeValues values = RecipeReader.values(root, name, folder, Overrides.none(), follows);
+        RecipeValues values = RecipeReader.values(root, name, folder, Overrides.none(), inheritsModel);
         RunKind kind = values.kind();
         for (RecipeKey key : RecipeKeys.all()) {
             Object value = values.get(key.path());
@@ -65,7 +65,7 @@ public final class RecipeUses {
                 if (key.type() instanceof ListTypes.Stages) {
                     addStages((List<?>) value, name, folder);
                 } else {
-                    addKey(prefix + key.path(), key, value, values.written(key.path()), folder);
+                    addKey(prefix + key.path(), key, value, values.rawValue(key.path()), folder);
                 }
             }
         }
@@ -76,15 +76,15 @@ public final class RecipeUses {
         boolean trained = false;
         for (int i = 0; i < stages.size(); i++) {
             String key = RecipeKeys.STAGES + "." + (i + 1);
-            boolean follows = trained;
+            boolean inheritsModel = trained;
             try {
                 if (stages.get(i) instanceof YamlValue.Scalar path) {
                     Path file = folder.resolve(path.text()).toAbsolutePath().normalize();
                     Function<String, RunKind> parser = text -> add(
-                            RecipeReader.parsed(text, path.text()), path.text(), file.getParent(), key + ".", follows);
+                            RecipeReader.parse(text, path.text()), path.text(), file.getParent(), key + ".", inheritsModel);
                     trained |= files.read(key, file, parser).trains();
                 } else {
-                    trained |= add((YamlValue) stages.get(i), name, folder, key + ".", follows)
+                    trained |= add((YamlValue) stages.get(i), name, folder, key + ".", inheritsModel)
                             .trains();
                 }
             } catch (RecipeException e) {
@@ -93,12 +93,12 @@ public final class RecipeUses {
         }
     }
 
-    private void addKey(String name, RecipeKey key, Object value, YamlValue written, Path folder) {
+    private void addKey(String name, RecipeKey key, Object value, YamlValue rawValue, Path folder) {
         ValueType type = key.type();
         if (type instanceof PathTypes.ModelText && S3Url.isUrl(value.toString())) {
             addPath(name, Purpose.MODEL, value.toString());
         } else if (type instanceof PathTypes.ModelText) {
-            String text = ((YamlValue.Scalar) written).text();
+            String text = ((YamlValue.Scalar) rawValue).text();
             Purpose purpose = key.path().equals("eval.model") ? Purpose.SCORED_MODEL : Purpose.MODEL;
             uses.add(new RecipeUse.File(name, purpose, folder.resolve(text).normalize(), HubName.parse(text)));
         } else if (type instanceof PathTypes.PathText path) {
@@ -107,7 +107,7 @@ public final class RecipeUses {
                         .orElseThrow(() -> new IllegalStateException("the key " + key.path() + " has no purpose"));
                 addPath(name, purpose, (String) value);
             }
-        } else if (type instanceof PathTypes.Command && written instanceof YamlValue.Items words) {
+        } else if (type instanceof PathTypes.Command && rawValue instanceof YamlValue.Items words) {
             if (!words.values().isEmpty()) {
                 uses.add(new RecipeUse.Program(
                         name,

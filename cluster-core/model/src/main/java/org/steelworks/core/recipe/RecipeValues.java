@@ -25,16 +25,16 @@ import org.steelworks.core.spec.RunKind;
 
 /**
  * Collects a recipe's values by dotted key and validates them. Sources with higher precedence override the others.
- * Problems accumulate until {@link #refuseIfWrong} throws them together.
+ * Problems accumulate until {@link #throwIfInvalid} throws them together.
  */
 final class RecipeValues {
     private static final String VARIABLE_PREFIX = "STEEL_";
 
     private final List<RecipeProblem> problems = new ArrayList<>();
-    private final Map<String, YamlValue> given = new LinkedHashMap<>();
-    private final Map<String, Place> keyPlaces = new LinkedHashMap<>();
+    private final Map<String, YamlValue> rawValues = new LinkedHashMap<>();
+    private final Map<String, Place> keyLocations = new LinkedHashMap<>();
     private final Map<String, Object> values = new LinkedHashMap<>();
-    private final Set<String> open = new HashSet<>();
+    private final Set<String> inheritedKeys = new HashSet<>();
     private final Map<String, HubUse> pinned = new HashMap<>();
     private final Map<String, HubException> notOnHub = new HashMap<>();
     /** The recipe's original value for each key that now points to a local copy. */
@@ -54,7 +54,7 @@ final class RecipeValues {
 
     /** How many stages the file has. */
     int stages() {
-        return given.get(RecipeKeys.STAGES) instanceof YamlValue.Items items
+        return rawValues.get(RecipeKeys.STAGES) instanceof YamlValue.Items items
                 ? items.values().size()
                 : 0;
     }
@@ -72,57 +72,57 @@ final class RecipeValues {
 
     void addOptions(List<String> options) {
         for (String option : options) {
-            int cut = option.indexOf('=');
-            Place place = new Place(Origin.Kind.OPTION, "--set " + option, 1);
-            if (cut < 1) {
-                problem(Code.SYNTAX, place, "", "the option has no key and value", "Write --set a.b=value");
+            int separator = option.indexOf('=');
+            Place location = new Place(Origin.Kind.OPTION, "--set " + option, 1);
+            if (separator < 1) {
+                problem(Code.SYNTAX, location, "", "the option has no key and value", "Write --set a.b=value");
             } else {
-                addOverride(option.substring(0, cut).strip(), option.substring(cut + 1), place);
+                addOverride(option.substring(0, separator).strip(), option.substring(separator + 1), location);
             }
         }
     }
 
-    private void addOverride(String key, String text, Place place) {
+    private void addOverride(String key, String text, Place location) {
         try {
-            YamlValue value = YamlText.parse(text.isBlank() ? "null" : text, line -> place);
+            YamlValue value = YamlText.parse(text.isBlank() ? "null" : text, line -> location);
             int dot = key.lastIndexOf('.');
-            addField(dot < 0 ? "" : key.substring(0, dot), key.substring(dot + 1), place, value);
+            addField(dot < 0 ? "" : key.substring(0, dot), key.substring(dot + 1), location, value);
         } catch (RecipeException e) {
             problems.addAll(e.problems());
         }
     }
 
-    private void add(String section, Place keyPlace, YamlValue value) {
+    private void add(String section, Place keyLocation, YamlValue value) {
         if (value instanceof YamlValue.Fields fields) {
             fields.fields().forEach((name, field) -> addField(section, name, field.keyPlace(), field.value()));
         } else if (!(value instanceof YamlValue.Scalar scalar && scalar.text() == null)) {
             problem(
                     Code.WRONG_VALUE,
-                    keyPlace,
+                    keyLocation,
                     section,
-                    "the value is " + value.described() + ", it must be a map",
+                    "the value is " + value.describe() + ", it must be a map",
                     "Known keys: " + String.join(", ", RecipeKeys.children(section)));
         }
     }
 
-    private void addField(String section, String name, Place keyPlace, YamlValue value) {
+    private void addField(String section, String name, Place keyLocation, YamlValue value) {
         String path = section.isEmpty() ? name : section + "." + name;
         if (RecipeKeys.has(path)) {
-            given.put(path, value);
-            keyPlaces.put(path, keyPlace);
+            rawValues.put(path, value);
+            keyLocations.put(path, keyLocation);
         } else if (path.equals("lora")
                 && value instanceof YamlValue.Fields keys
                 && keys.fields().isEmpty()) {
             problem(
                     Code.MISSING_KEY,
-                    keyPlace,
+                    keyLocation,
                     "lora.rank",
                     "without it the run would train all weights",
                     "Add lora.rank, such as 16, or remove the section lora");
         } else if (RecipeKeys.isSection(path)) {
-            add(path, keyPlace, value);
+            add(path, keyLocation, value);
         } else {
-            problem(Code.UNKNOWN_KEY, keyPlace, path, "there is no such key", unknownHint(section, name));
+            problem(Code.UNKNOWN_KEY, keyLocation, path, "there is no such key", unknownHint(section, name));
         }
     }
 
@@ -146,16 +146,16 @@ final class RecipeValues {
     /**
      * Marks a key as supplied by the previous pipeline stage. It has no value and is omitted from the resolved recipe.
      */
-    void leaveOpen(String path) {
-        open.add(path);
-        YamlValue value = given.get(path);
+    void markInherited(String path) {
+        inheritedKeys.add(path);
+        YamlValue value = rawValues.get(path);
         if (value != null && value.place().kind() != Origin.Kind.FILE) {
             contradiction(path, "a later stage starts from the previous stage's model", "Leave it out");
         }
     }
 
-    boolean isOpen(String path) {
-        return open.contains(path);
+    boolean isInherited(String path) {
+        return inheritedKeys.contains(path);
     }
 
     /** Reads all keys of a run kind, and rejects keys that belong only to other kinds. */
@@ -164,13 +164,13 @@ final class RecipeValues {
         for (RecipeKey key : RecipeKeys.all()) {
             if (key.kinds().contains(kind)) {
                 read(key, folder);
-            } else if (given.containsKey(key.path())
+            } else if (rawValues.containsKey(key.path())
                     && !RecipeKeys.has(key.path(), kind)
                     && !refused.contains(key.path())) {
                 refused.add(key.path());
                 problem(
                         Code.CONTRADICTION,
-                        keyPlaces.get(key.path()),
+                        keyLocations.get(key.path()),
                         key.path(),
                         "a run of kind " + kind.key() + " does not read this key",
                         "Remove it, or choose another kind");
@@ -179,8 +179,8 @@ final class RecipeValues {
     }
 
     private Object read(RecipeKey key, Path folder) {
-        YamlValue value = given.get(key.path());
-        if (open.contains(key.path())) {
+        YamlValue value = rawValues.get(key.path());
+        if (inheritedKeys.contains(key.path())) {
             values.put(key.path(), null);
             return null;
         }
@@ -198,12 +198,12 @@ final class RecipeValues {
             return key.fallback().value();
         }
         try {
-            Object read = key.type().read(value, folder);
-            if (S3Keys.isMisplaced(key, read)) {
+            Object parsed = key.type().read(value, folder);
+            if (S3Keys.isMisplaced(key, parsed)) {
                 throw new WrongValue(value.place(), "is an S3 URL, which this key does not take");
             }
-            values.put(key.path(), read);
-            return read;
+            values.put(key.path(), parsed);
+            return parsed;
         } catch (WrongValue e) {
             problem(
                     Code.WRONG_VALUE,
@@ -254,7 +254,7 @@ final class RecipeValues {
                 }
             }
         }
-        refuseIfWrong();
+        throwIfInvalid();
     }
 
     /** The run reads {@code copy}, and the resolved recipe names {@code original}. */
@@ -283,11 +283,11 @@ final class RecipeValues {
     }
 
     /** Records a problem with a path that does not exist. */
-    void missing(String key, String what, String hint) {
+    void missing(String key, String message, String hint) {
         HubException hub = notOnHub.get(key);
         contradiction(
                 key,
-                hub == null ? what : what + ", and " + hub.reason(),
+                hub == null ? message : message + ", and " + hub.reason(),
                 hub == null ? hint : hint + ". " + hub.hint());
     }
 
@@ -297,24 +297,24 @@ final class RecipeValues {
     }
 
     /** Replaces a key's built-in default. Has no effect if the key is set explicitly. */
-    void replaceBuiltIn(String path, Object value) {
-        if (!given.containsKey(path)) {
+    void overrideDefault(String path, Object value) {
+        if (!rawValues.containsKey(path)) {
             values.put(path, value);
         }
     }
 
-    void problem(Code code, Place place, String key, String what, String hint) {
-        problems.add(new RecipeProblem(code, place.toString(), key, what, hint));
+    void problem(Code code, Place location, String key, String message, String hint) {
+        problems.add(new RecipeProblem(code, location.toString(), key, message, hint));
     }
 
     /** Records a problem at the location of a key's value. */
-    void contradiction(String key, String what, String hint) {
-        YamlValue value = given.get(key);
-        Place place = value == null ? new Place(Origin.Kind.FILE, file, 1) : value.place();
-        problem(Code.CONTRADICTION, place, key, what, hint);
+    void contradiction(String key, String message, String hint) {
+        YamlValue value = rawValues.get(key);
+        Place location = value == null ? new Place(Origin.Kind.FILE, file, 1) : value.place();
+        problem(Code.CONTRADICTION, location, key, message, hint);
     }
 
-    void refuseIfWrong() {
+    void throwIfInvalid() {
         if (!problems.isEmpty()) {
             throw new RecipeException(problems);
         }
@@ -325,23 +325,23 @@ final class RecipeValues {
     }
 
     /** Returns a key's raw value, or null if it is not set. */
-    YamlValue written(String path) {
-        return given.get(path);
+    YamlValue rawValue(String path) {
+        return rawValues.get(path);
     }
 
     String text(String path) {
         return (String) values.get(path);
     }
 
-    long whole(String path) {
+    long getLong(String path) {
         return (long) values.get(path);
     }
 
-    int count(String path) {
-        return Math.toIntExact(whole(path));
+    int getInt(String path) {
+        return Math.toIntExact(getLong(path));
     }
 
-    double decimal(String path) {
+    double getDouble(String path) {
         return (double) values.get(path);
     }
 
@@ -358,7 +358,7 @@ final class RecipeValues {
         List<Setting> settings = new ArrayList<>();
         for (RecipeKey key : RecipeKeys.all()) {
             if (key.kinds().contains(kind)
-                    && !open.contains(key.path())
+                    && !inheritedKeys.contains(key.path())
                     && !key.path().equals(RecipeKeys.STAGES)) {
                 HubUse hub = pinned.get(key.path());
                 Object value = originals.getOrDefault(key.path(), values.get(key.path()));
@@ -370,7 +370,7 @@ final class RecipeValues {
     }
 
     private Origin origin(RecipeKey key) {
-        YamlValue value = given.get(key.path());
+        YamlValue value = rawValues.get(key.path());
         if (value != null) {
             return value.place().origin();
         }

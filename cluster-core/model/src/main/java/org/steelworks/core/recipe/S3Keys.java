@@ -28,16 +28,16 @@ public final class S3Keys {
     }
 
     /** Replaces S3 URLs with paths in the cache. Keys that already point to a copy in the run folder are unchanged. */
-    static void useCopies(RecipeValues values, Descriptions descriptions) {
+    static void useCopies(RecipeValues values, Descriptions fetcher) {
         S3Cache cache = S3Cache.ofProcess();
         for (String key : MODELS) {
             if (values.get(key) instanceof String text && S3Url.isUrl(text)) {
                 values.useCopy(key, text, cache.local(text));
                 try {
-                    descriptions.fetch(key, S3Url.parse(text));
+                    fetcher.fetch(key, S3Url.parse(text));
                 } catch (IOException | IllegalArgumentException e) {
                     values.contradiction(key, e.getMessage(), "See docs/guides/object-storage.md");
-                    values.refuseIfWrong();
+                    values.throwIfInvalid();
                 }
             }
         }

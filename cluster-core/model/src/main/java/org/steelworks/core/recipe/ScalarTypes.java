@@ -56,7 +56,7 @@ final class ScalarTypes {
                     return number;
                 }
             } catch (NumberFormatException e) {
-                throw new WrongValue(value.place(), "is " + value.described() + ", not a whole number");
+                throw new WrongValue(value.place(), "is " + value.describe() + ", not a whole number");
             }
             throw new WrongValue(value.place(), "is " + text);
         }
@@ -94,7 +94,7 @@ final class ScalarTypes {
             try {
                 number = new BigDecimal(text.replace("_", "")).doubleValue();
             } catch (NumberFormatException e) {
-                throw new WrongValue(value.place(), "is " + value.described() + ", not a number");
+                throw new WrongValue(value.place(), "is " + value.describe() + ", not a number");
             }
             boolean lowEnough = number < below && !Double.isInfinite(number);
             if (lowEnough && (minOpen ? number > min : number >= min)) {

@@ -36,10 +36,10 @@ final class SourceTypes {
         @Override
         public Object read(YamlValue value, Path folder) throws WrongValue {
             List<ShardSource> sources = new ArrayList<>();
-            Set<Path> named = new HashSet<>();
+            Set<Path> seenPaths = new HashSet<>();
             for (YamlValue element : items(value)) {
                 ShardSource source = source(element, folder);
-                if (!named.add(Path.of(source.path()).normalize())) {
+                if (!seenPaths.add(Path.of(source.path()).normalize())) {
                     throw new WrongValue(element.place(), "names " + source.path() + " twice");
                 }
                 sources.add(source);
@@ -101,10 +101,10 @@ final class SourceTypes {
                 return SHARE.read(fields.fields().get("share").value(), folder);
             }
             List<Source> sources = new ArrayList<>();
-            Set<String> named = new HashSet<>();
+            Set<String> seenPaths = new HashSet<>();
             for (YamlValue element : items(value)) {
                 Source source = source(element, folder);
-                if (!named.add(source.path())) {
+                if (!seenPaths.add(source.path())) {
                     throw new WrongValue(element.place(), "names " + source.path() + " twice");
                 }
                 sources.add(source);
@@ -121,13 +121,13 @@ final class SourceTypes {
             Learn learn = Learn.ANSWERS;
             String path = "";
             for (var field : withPath(element).entrySet()) {
-                YamlValue given = field.getValue().value();
+                YamlValue fieldValue = field.getValue().value();
                 switch (field.getKey()) {
-                    case "path" -> path = PathText.resolve(scalar(given), given.place(), folder);
-                    case "weight" -> weight = (double) Shards.WEIGHT.read(given, folder);
+                    case "path" -> path = PathText.resolve(scalar(fieldValue), fieldValue.place(), folder);
+                    case "weight" -> weight = (double) Shards.WEIGHT.read(fieldValue, folder);
                     case "learn" ->
                         learn = Learn.valueOf(
-                                LEARN.read(given, folder).toString().toUpperCase(Locale.ROOT));
+                                LEARN.read(fieldValue, folder).toString().toUpperCase(Locale.ROOT));
                     default ->
                         throw new WrongValue(
                                 field.getValue().keyPlace(),
@@ -177,7 +177,7 @@ final class SourceTypes {
         if (element instanceof YamlValue.Fields entry && entry.fields().containsKey("path")) {
             return entry.fields();
         }
-        throw new WrongValue(element.place(), "has the element " + element.described() + " without a path");
+        throw new WrongValue(element.place(), "has the element " + element.describe() + " without a path");
     }
 
     /** Returns the schema of a list element with a path and a weight. */

@@ -41,11 +41,11 @@ public final class TemplateDefault {
 
     /** The recipe and its stages as they were resolved by versions in which the default was always {@code qwen}. */
     public static Recipe ofEarlierVersions(Recipe recipe) {
-        Recipe own = applies(recipe) ? with(recipe, ExamplesSpec.QWEN, OF_RUN) : recipe;
+        Recipe resolved = applies(recipe) ? with(recipe, ExamplesSpec.QWEN, OF_RUN) : recipe;
         return new Recipe(
-                own.spec(),
-                own.settings(),
-                own.stages().stream().map(TemplateDefault::ofEarlierVersions).toList());
+                resolved.spec(),
+                resolved.settings(),
+                resolved.stages().stream().map(TemplateDefault::ofEarlierVersions).toList());
     }
 
     /**
@@ -55,34 +55,34 @@ public final class TemplateDefault {
      */
     static Recipe ofModel(Recipe recipe, Function<ModelSource, String> templates) {
         List<Recipe> stages = new ArrayList<>();
-        RunSpec.Training before = null;
+        RunSpec.Training previousStage = null;
         for (Recipe stage : recipe.stages()) {
-            Recipe resolved = ofModel(stage, before, templates);
+            Recipe resolved = ofModel(stage, previousStage, templates);
             stages.add(resolved);
-            before = resolved.spec().kind().trains() ? resolved.training() : before;
+            previousStage = resolved.spec().kind().trains() ? resolved.training() : previousStage;
         }
         return ofModel(new Recipe(recipe.spec(), recipe.settings(), stages), null, templates);
     }
 
-    /** @param before the stage that will produce the starting model, or null */
-    private static Recipe ofModel(Recipe recipe, RunSpec.Training before, Function<ModelSource, String> templates) {
+    /** @param previousStage the stage that will produce the starting model, or null */
+    private static Recipe ofModel(Recipe recipe, RunSpec.Training previousStage, Function<ModelSource, String> templates) {
         if (!applies(recipe)) {
             return recipe;
         }
         ModelSource start = recipe.training().model();
         String template;
-        if (before == null) {
+        if (previousStage == null) {
             template = templates.apply(start);
-        } else if (before.kind().tunes()) {
-            ExamplesSpec earlier = before.examples();
-            boolean isOwn = List.of(ExamplesSpec.MODEL, ExamplesSpec.PLAIN).contains(earlier.template())
+        } else if (previousStage.kind().isFineTuning()) {
+            ExamplesSpec earlier = previousStage.examples();
+            boolean hasCustomTemplate = List.of(ExamplesSpec.MODEL, ExamplesSpec.PLAIN).contains(earlier.template())
                     || earlier.system() != null
                     || earlier.thinking() != Thinking.AUTO;
-            template = isOwn ? ExamplesSpec.MODEL : ExamplesSpec.QWEN;
+            template = hasCustomTemplate ? ExamplesSpec.MODEL : ExamplesSpec.QWEN;
         } else {
             String tokenizer = start.tokenizer() != null
                     ? start.tokenizer()
-                    : before.model().tokenizer();
+                    : previousStage.model().tokenizer();
             template = templates.apply(new ModelSource(null, start.spec(), null, tokenizer));
         }
         return template.equals(recipe.training().examples().template()) ? recipe : with(recipe, template, OF_MODEL);

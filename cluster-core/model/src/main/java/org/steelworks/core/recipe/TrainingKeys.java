@@ -3,7 +3,7 @@ package org.steelworks.core.recipe;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.derivedAs;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
-import static org.steelworks.core.recipe.RecipeKeys.BY_TOKENS;
+import static org.steelworks.core.recipe.RecipeKeys.CROSS_ENTROPY;
 import static org.steelworks.core.recipe.RecipeKeys.CONFIG;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT_OR_ZERO;
@@ -257,15 +257,15 @@ final class TrainingKeys {
                 "train.loss.z_loss",
                 NOT_NEGATIVE,
                 builtIn(0.0),
-                BY_TOKENS,
+                CROSS_ENTROPY,
                 "Coefficient of the z-loss (the squared log-partition function).");
         key(
                 "train.loss.label_smoothing",
                 new ScalarTypes.Decimal(0, false, 1),
                 builtIn(0.0),
-                BY_TOKENS,
+                CROSS_ENTROPY,
                 "Label smoothing: probability mass spread over the whole vocabulary.");
-        key("train.loss.logit_scale", POSITIVE, builtIn(1.0), BY_TOKENS, "Factor by which the logits are multiplied.");
+        key("train.loss.logit_scale", POSITIVE, builtIn(1.0), CROSS_ENTROPY, "Factor by which the logits are multiplied.");
     }
 
     static void fork() {

@@ -22,19 +22,19 @@ final class TrainingLimits {
             BucketPlan.checkSize(ParameterTable.of(model));
         } catch (IllegalArgumentException e) {
             values.contradiction(
-                    kind.tunes() ? "model.init" : "model.config",
+                    kind.isFineTuning() ? "model.init" : "model.config",
                     e.getMessage(),
                     "With LoRA, only the adapter's parameters count");
         }
-        values.refuseIfWrong();
+        values.throwIfInvalid();
     }
 
     private static void checkStep(RunKind kind, RecipeValues values) {
-        long batch = values.whole(BATCH);
-        long leaf = values.whole("train.micro_batch") * values.whole("train.accumulate");
+        long batch = values.getLong(BATCH);
+        long leaf = values.getLong("train.micro_batch") * values.getLong("train.accumulate");
         long length = kind == RunKind.GRPO
-                ? values.whole("grpo.prompt_tokens") + values.whole("grpo.new_tokens")
-                : values.whole("data.sequence_length");
+                ? values.getLong("grpo.prompt_tokens") + values.getLong("grpo.new_tokens")
+                : values.getLong("data.sequence_length");
         if (batch > MAX_GLOBAL_BATCH) {
             values.contradiction(
                     BATCH,

@@ -22,7 +22,7 @@ import org.steelworks.core.spec.TrainSpec;
 /** Builds the specification of a training run from a recipe's values, and checks the values against each other. */
 final class TrainingSpecs {
     /** The ignore index for tokens that are masked out of the loss. No real token has this ID. */
-    private static final int NOT_LEARNT = -100;
+    private static final int IGNORE_INDEX = -100;
 
     static final String INIT = "model.init";
 
@@ -32,44 +32,44 @@ final class TrainingSpecs {
         this.modelConfigs = modelConfigs;
     }
 
-    RunSpec.Training build(RunKind kind, RecipeValues values, ModelSpec before) {
-        long leaf = values.whole("train.micro_batch") * values.whole("train.accumulate");
-        long batch = values.whole("train.global_batch");
-        if (batch % leaf != 0) {
+    RunSpec.Training build(RunKind kind, RecipeValues values, ModelSpec previousModel) {
+        long leafSize = values.getLong("train.micro_batch") * values.getLong("train.accumulate");
+        long batch = values.getLong("train.global_batch");
+        if (batch % leafSize != 0) {
             values.contradiction(
                     "train.global_batch",
-                    "the value " + batch + " is not a multiple of train.micro_batch x train.accumulate = " + leaf,
-                    "Choose " + Math.max(leaf, batch / leaf * leaf) + " or " + (batch / leaf + 1) * leaf);
-            values.refuseIfWrong();
+                    "the value " + batch + " is not a multiple of train.micro_batch x train.accumulate = " + leafSize,
+                    "Choose " + Math.max(leafSize, batch / leafSize * leafSize) + " or " + (batch / leafSize + 1) * leafSize);
+            values.throwIfInvalid();
         }
-        values.derive("train.schedule.micro_steps", batch / leaf * values.whole("train.accumulate"));
-        values.derive("train.schedule.decay_steps", values.whole("train.steps"));
+        values.derive("train.schedule.micro_steps", batch / leafSize * values.getLong("train.accumulate"));
+        values.derive("train.schedule.decay_steps", values.getLong("train.steps"));
         if (TrainSpec.Device.CUDA.key().equals(values.text("train.device"))) {
-            values.replaceBuiltIn("cluster.replicas", (long) ClusterSpec.CUDA_REPLICAS);
-            values.replaceBuiltIn(FixedRecipeKeys.THREADS, (long) ClusterSpec.CUDA_THREADS);
+            values.overrideDefault("cluster.replicas", (long) ClusterSpec.CUDA_REPLICAS);
+            values.overrideDefault(FixedRecipeKeys.THREADS, (long) ClusterSpec.CUDA_THREADS);
         }
-        if (kind.tunes()) {
+        if (kind.isFineTuning()) {
             TuningKeys.check(values);
         }
-        checkHistory(values);
+        checkRetentionAndFork(values);
         ClusterSpec cluster = JobSpecs.cluster(
                 values,
-                values.whole("cluster.replicas"),
+                values.getLong("cluster.replicas"),
                 values.choice("cluster.other_machines", ClusterSpec.OtherMachines.class));
-        if (cluster.minWorkers() > batch / leaf) {
+        if (cluster.minWorkers() > batch / leafSize) {
             values.contradiction(
                     "cluster.workers.min",
-                    "the value " + cluster.minWorkers() + " is more than the " + batch / leaf
+                    "the value " + cluster.minWorkers() + " is more than the " + batch / leafSize
                             + " leaves of a step (train.global_batch / (micro_batch x accumulate)), and each worker needs "
                             + "at least one",
                     "Lower cluster.workers.min, or train.micro_batch or train.accumulate");
         }
-        if (kind.tunes()) {
-            ModelSource start = model(values, INIT, before);
-            values.refuseIfWrong();
+        if (kind.isFineTuning()) {
+            ModelSource start = model(values, INIT, previousModel);
+            values.throwIfInvalid();
             TrainingLimits.check(kind, values, start.spec());
             TuningKeys.checkModel(kind, values, start.spec());
-            values.refuseIfWrong();
+            values.throwIfInvalid();
             return new RunSpec.Training(
                     start,
                     new DataSpec(List.of(), List.of(), TuningKeys.sequenceLength(kind, values), order(values)),
@@ -82,18 +82,18 @@ final class TrainingSpecs {
         }
         ModelSource model = model(values, "model.config", null);
         checkMixture(values);
-        values.refuseIfWrong();
+        values.throwIfInvalid();
         TrainingLimits.check(kind, values, model.spec());
         return new RunSpec.Training(
                 model, data(values), train(values), null, null, checkpoint(values), cluster, fork(values));
     }
 
-    private static void checkHistory(RecipeValues values) {
-        long keepEvery = values.whole("checkpoint.keep_every");
-        if (keepEvery % values.whole("checkpoint.every_steps") != 0) {
-            values.replaceBuiltIn("checkpoint.every_steps", keepEvery);
+    private static void checkRetentionAndFork(RecipeValues values) {
+        long keepEvery = values.getLong("checkpoint.keep_every");
+        if (keepEvery % values.getLong("checkpoint.every_steps") != 0) {
+            values.overrideDefault("checkpoint.every_steps", keepEvery);
         }
-        long every = values.whole("checkpoint.every_steps");
+        long every = values.getLong("checkpoint.every_steps");
         if (keepEvery % every != 0) {
             values.contradiction(
                     "checkpoint.keep_every",
@@ -101,7 +101,7 @@ final class TrainingSpecs {
                             + ", so those steps are not saved",
                     "Choose " + (keepEvery / every + 1) * every + ", or change checkpoint.every_steps");
         }
-        boolean forks = values.whole("fork.step") > 0
+        boolean forks = values.getLong("fork.step") > 0
                 || !values.list("fork.weights", Double.class).isEmpty();
         if (forks && values.text("fork.run") == null) {
             values.contradiction("fork.run", "the fork names no run", "Give the parent's folder, or use steel fork");
@@ -110,12 +110,12 @@ final class TrainingSpecs {
 
     /**
      * @param key the key that names the model's configuration or folder
-     * @param before the previous stage's model, used if the key is inherited
+     * @param previousModel the previous stage's model, used if the key is inherited
      */
-    private ModelSource model(RecipeValues values, String key, ModelSpec before) {
-        if (values.isOpen(key)) {
-            checkLength(values, before);
-            return new ModelSource(null, LoraKeys.apply(values, before, true), null, values.text("model.tokenizer"));
+    private ModelSource model(RecipeValues values, String key, ModelSpec previousModel) {
+        if (values.isInherited(key)) {
+            checkLength(values, previousModel);
+            return new ModelSource(null, LoraKeys.apply(values, previousModel, true), null, values.text("model.tokenizer"));
         }
         Path config = key.equals(INIT) ? StepName.folderOf(Path.of(values.text(key))) : Path.of(values.text(key));
         ModelSpec spec = values.keptModel();
@@ -129,7 +129,7 @@ final class TrainingSpecs {
                 // A hub model's weights may not have been downloaded yet.
                 boolean onHub = key.equals(INIT) && values.isOnHub(key);
                 spec = spec != null ? spec : modelConfigs.apply(onHub ? config.resolve("config.json") : config);
-                spec = LoraKeys.apply(values, spec, values.text(INIT) != null || values.isOpen(INIT));
+                spec = LoraKeys.apply(values, spec, values.text(INIT) != null || values.isInherited(INIT));
                 if (key.equals(INIT)) {
                     checkLength(values, spec);
                 } else {
@@ -151,24 +151,24 @@ final class TrainingSpecs {
      */
     private static void checkLength(RecipeValues values, ModelSpec spec) {
         if (values.get("data.sequence_length") != null) {
-            long length = Math.min(values.whole("data.sequence_length"), spec.maxPositions());
-            values.replaceBuiltIn("data.sequence_length", length);
+            long length = Math.min(values.getLong("data.sequence_length"), spec.maxPositions());
+            values.overrideDefault("data.sequence_length", length);
         }
         checkAgainstModel(values, spec);
     }
 
     private static void checkAgainstModel(RecipeValues values, ModelSpec spec) {
-        if (values.get("data.sequence_length") != null && values.whole("data.sequence_length") > spec.maxPositions()) {
+        if (values.get("data.sequence_length") != null && values.getLong("data.sequence_length") > spec.maxPositions()) {
             values.contradiction(
                     "data.sequence_length",
-                    "the value " + values.whole("data.sequence_length") + " is longer than the model's "
+                    "the value " + values.getLong("data.sequence_length") + " is longer than the model's "
                             + spec.maxPositionsKey() + " " + spec.maxPositions(),
                     "Shorten the sequences or change the model");
         }
-        if (values.whole("train.recompute_layers") > spec.layers()) {
+        if (values.getLong("train.recompute_layers") > spec.layers()) {
             values.contradiction(
                     "train.recompute_layers",
-                    "the value " + values.whole("train.recompute_layers") + " is more than the model's " + spec.layers()
+                    "the value " + values.getLong("train.recompute_layers") + " is more than the model's " + spec.layers()
                             + " layers",
                     "Use at most " + spec.layers());
         }
@@ -176,7 +176,7 @@ final class TrainingSpecs {
 
     private static void checkMixture(RecipeValues values) {
         try {
-            Mixture.wholeWeights(values.list("data.train", ShardSource.class).stream()
+            Mixture.integerWeights(values.list("data.train", ShardSource.class).stream()
                     .map(ShardSource::weight)
                     .toList());
         } catch (IllegalArgumentException e) {
@@ -188,7 +188,7 @@ final class TrainingSpecs {
         return new DataSpec(
                 values.list("data.train", ShardSource.class),
                 values.list("data.validation", ShardSource.class),
-                values.count("data.sequence_length"),
+                values.getInt("data.sequence_length"),
                 order(values));
     }
 
@@ -198,20 +198,20 @@ final class TrainingSpecs {
 
     private static TrainSpec train(RecipeValues values) {
         return new TrainSpec(
-                values.whole("train.steps"),
-                values.count("train.global_batch"),
-                values.count("train.micro_batch"),
-                values.count("train.accumulate"),
+                values.getLong("train.steps"),
+                values.getInt("train.global_batch"),
+                values.getInt("train.micro_batch"),
+                values.getInt("train.accumulate"),
                 optimizer(values),
                 schedule(values),
                 values.choice("train.precision", TrainSpec.Precision.class),
-                values.whole("train.seed"),
-                values.get("train.ignore_index") == null ? NOT_LEARNT : values.count("train.ignore_index"),
+                values.getLong("train.seed"),
+                values.get("train.ignore_index") == null ? IGNORE_INDEX : values.getInt("train.ignore_index"),
                 loss(values),
                 values.choice("train.non_finite", TrainSpec.NonFinite.class),
-                values.whole("train.validate_every"),
-                values.count("train.validate_batches"),
-                values.count("train.recompute_layers"),
+                values.getLong("train.validate_every"),
+                values.getInt("train.validate_batches"),
+                values.getInt("train.recompute_layers"),
                 values.choice("train.device", TrainSpec.Device.class),
                 values.list("train.skip_samples", Long.class),
                 values.choice("train.reduce_dtype", TrainSpec.ReduceDtype.class));
@@ -220,22 +220,22 @@ final class TrainingSpecs {
     private static TrainSpec.Optimizer optimizer(RecipeValues values) {
         List<?> betas = (List<?>) values.get("train.optimizer.betas");
         return new TrainSpec.Optimizer(
-                values.decimal("train.optimizer.lr"),
+                values.getDouble("train.optimizer.lr"),
                 (double) betas.get(0),
                 (double) betas.get(1),
-                values.decimal("train.optimizer.eps"),
-                values.decimal("train.optimizer.weight_decay"),
+                values.getDouble("train.optimizer.eps"),
+                values.getDouble("train.optimizer.weight_decay"),
                 values.list("train.optimizer.no_decay", String.class),
-                values.decimal("train.optimizer.grad_clip"));
+                values.getDouble("train.optimizer.grad_clip"));
     }
 
     private static TrainSpec.Schedule schedule(RecipeValues values) {
         return new TrainSpec.Schedule(
                 values.choice("train.schedule.name", TrainSpec.Schedule.Shape.class),
-                values.whole("train.schedule.warmup_steps"),
-                values.decimal("train.schedule.min_lr"),
-                values.count("train.schedule.micro_steps"),
-                values.whole("train.schedule.decay_steps"));
+                values.getLong("train.schedule.warmup_steps"),
+                values.getDouble("train.schedule.min_lr"),
+                values.getInt("train.schedule.micro_steps"),
+                values.getLong("train.schedule.decay_steps"));
     }
 
     private static TrainSpec.Loss loss(RecipeValues values) {
@@ -244,18 +244,18 @@ final class TrainingSpecs {
         }
         return new TrainSpec.Loss(
                 values.choice("train.loss.normalize", TrainSpec.Loss.Normalize.class),
-                values.decimal("train.loss.z_loss"),
-                values.decimal("train.loss.label_smoothing"),
-                values.decimal("train.loss.logit_scale"));
+                values.getDouble("train.loss.z_loss"),
+                values.getDouble("train.loss.label_smoothing"),
+                values.getDouble("train.loss.logit_scale"));
     }
 
     static CheckpointSpec checkpoint(RecipeValues values) {
         return new CheckpointSpec(
                 values.text("checkpoint.dir"),
-                values.whole("checkpoint.every_steps"),
-                values.decimal("checkpoint.every_minutes"),
-                values.count("checkpoint.keep"),
-                values.whole("checkpoint.keep_every"),
+                values.getLong("checkpoint.every_steps"),
+                values.getDouble("checkpoint.every_minutes"),
+                values.getInt("checkpoint.keep"),
+                values.getLong("checkpoint.keep_every"),
                 Objects.toString(values.get("checkpoint.mirror"), null));
     }
 
@@ -263,6 +263,6 @@ final class TrainingSpecs {
         String run = values.text("fork.run");
         return run == null
                 ? null
-                : new ForkSpec(run, values.whole("fork.step"), values.list("fork.weights", Double.class));
+                : new ForkSpec(run, values.getLong("fork.step"), values.list("fork.weights", Double.class));
     }
 }

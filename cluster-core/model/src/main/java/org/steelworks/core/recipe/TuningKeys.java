@@ -15,12 +15,12 @@ import org.steelworks.core.spec.Thinking;
 /** Reads and validates a recipe's fine-tuning keys: the data and the objective of SFT, DPO and GRPO. */
 final class TuningKeys {
     /** The number of epochs if a recipe sets neither steps nor epochs. */
-    private static final double EPOCHS = 3;
+    private static final double DEFAULT_EPOCHS = 3;
 
     private TuningKeys() {}
 
     static void check(RecipeValues values) {
-        if (values.whole("train.steps") > 0 && values.decimal("train.epochs") > 0) {
+        if (values.getLong("train.steps") > 0 && values.getDouble("train.epochs") > 0) {
             values.contradiction("train.epochs", "train.steps is given, too", "Set either train.steps or train.epochs");
         }
     }
@@ -67,19 +67,19 @@ final class TuningKeys {
 
     static int sequenceLength(RunKind kind, RecipeValues values) {
         return kind == RunKind.GRPO
-                ? Math.addExact(values.count("grpo.prompt_tokens"), values.count("grpo.new_tokens"))
-                : values.count("data.sequence_length");
+                ? Math.addExact(values.getInt("grpo.prompt_tokens"), values.getInt("grpo.new_tokens"))
+                : values.getInt("data.sequence_length");
     }
 
     static ExamplesSpec examples(RecipeValues values) {
         Object validation = values.get("data.validation");
-        boolean shared = validation instanceof Double;
-        boolean stepsGiven = values.whole("train.steps") > 0;
-        double epochs = values.decimal("train.epochs");
+        boolean isFraction = validation instanceof Double;
+        boolean stepsGiven = values.getLong("train.steps") > 0;
+        double epochs = values.getDouble("train.epochs");
         return new ExamplesSpec(
                 sources(values.get("data.train")),
-                shared ? List.of() : sources(validation),
-                shared ? (double) validation : 0,
+                isFraction ? List.of() : sources(validation),
+                isFraction ? (double) validation : 0,
                 values.text("data.format"),
                 fields(values),
                 values.text("data.template"),
@@ -88,8 +88,8 @@ final class TuningKeys {
                 values.text("data.special_in_text"),
                 tooLong(values.text("data.too_long")),
                 "apart".equals(values.text("data.packing")),
-                values.decimal("data.max_bad"),
-                stepsGiven ? 0 : epochs > 0 ? epochs : EPOCHS);
+                values.getDouble("data.max_bad"),
+                stepsGiven ? 0 : epochs > 0 ? epochs : DEFAULT_EPOCHS);
     }
 
     private static Map<FieldRole, String> fields(RecipeValues values) {
@@ -128,10 +128,10 @@ final class TuningKeys {
     private static ObjectiveSpec.Dpo dpo(RecipeValues values) {
         String reference = values.text("dpo.reference");
         return new ObjectiveSpec.Dpo(
-                values.decimal("dpo.beta"),
-                values.decimal("dpo.label_smoothing"),
+                values.getDouble("dpo.beta"),
+                values.getDouble("dpo.label_smoothing"),
                 (boolean) values.get("dpo.length_normalized"),
-                values.decimal("dpo.sft_weight"),
+                values.getDouble("dpo.sft_weight"),
                 reference == null ? "" : reference,
                 (boolean) values.get("dpo.keep_reference"));
     }
@@ -140,14 +140,14 @@ final class TuningKeys {
         List<String> command = ((List<?>) values.get("grpo.reward.command"))
                 .stream().map(String.class::cast).toList();
         return new ObjectiveSpec.Grpo(
-                values.count("grpo.completions"),
-                values.count("grpo.prompt_tokens"),
-                values.count("grpo.new_tokens"),
-                values.decimal("grpo.temperature"),
-                values.decimal("grpo.top_p"),
-                values.decimal("grpo.clip"),
-                values.decimal("grpo.kl"),
-                values.decimal("grpo.entropy"),
+                values.getInt("grpo.completions"),
+                values.getInt("grpo.prompt_tokens"),
+                values.getInt("grpo.new_tokens"),
+                values.getDouble("grpo.temperature"),
+                values.getDouble("grpo.top_p"),
+                values.getDouble("grpo.clip"),
+                values.getDouble("grpo.kl"),
+                values.getDouble("grpo.entropy"),
                 values.text("grpo.scale_rewards").equals("group"),
                 values.choice("grpo.mean", ObjectiveSpec.Mean.class),
                 command.isEmpty() ? values.text("grpo.reward.name") : "",

@@ -44,7 +44,7 @@ interface ValueType {
         if (value instanceof Scalar scalar && scalar.text() != null) {
             return scalar.text();
         }
-        throw new WrongValue(value.place(), "is " + value.described());
+        throw new WrongValue(value.place(), "is " + value.describe());
     }
 
     static String quoted(String text) {
@@ -69,6 +69,6 @@ interface ValueType {
         if (value instanceof YamlValue.Items items) {
             return items.values();
         }
-        throw new WrongValue(value.place(), "is " + value.described());
+        throw new WrongValue(value.place(), "is " + value.describe());
     }
 }

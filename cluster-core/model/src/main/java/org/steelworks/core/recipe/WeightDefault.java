@@ -36,11 +36,11 @@ public final class WeightDefault {
 
     /** The recipe and its stages as earlier versions resolved them. */
     public static Recipe ofEarlierVersions(Recipe recipe) {
-        Recipe own = weighted(recipe, key -> true);
+        Recipe resolved = weighted(recipe, key -> true);
         return new Recipe(
-                own.spec(),
-                own.settings(),
-                own.stages().stream().map(WeightDefault::ofEarlierVersions).toList());
+                resolved.spec(),
+                resolved.settings(),
+                resolved.stages().stream().map(WeightDefault::ofEarlierVersions).toList());
     }
 
     private static Recipe weighted(Recipe recipe, Predicate<String> keys) {
@@ -54,13 +54,13 @@ public final class WeightDefault {
         return new Recipe(
                 recipe.training().withExamples(examples.withSources(train, validation)),
                 recipe.settings().stream()
-                        .map(setting -> listing(setting, TRAIN, train))
-                        .map(setting -> listing(setting, VALIDATION, validation))
+                        .map(setting -> withSources(setting, TRAIN, train))
+                        .map(setting -> withSources(setting, VALIDATION, validation))
                         .toList(),
                 recipe.stages());
     }
 
-    private static Setting listing(Setting setting, String key, List<Source> sources) {
+    private static Setting withSources(Setting setting, String key, List<Source> sources) {
         return setting.key().equals(key) && !sources.isEmpty()
                 ? new Setting(
                         key,

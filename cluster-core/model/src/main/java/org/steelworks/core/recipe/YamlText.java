@@ -25,18 +25,18 @@ public final class YamlText {
     private static final YAMLFactory FACTORY = new YAMLFactory();
 
     private final YAMLParser parser;
-    private final IntFunction<Place> places;
+    private final IntFunction<Place> locations;
     private final Errors errors;
     private final boolean dataJuicer;
 
     /** Creates the exception for invalid input. */
     public interface Errors {
-        RuntimeException at(int line, String what, String hint);
+        RuntimeException at(int line, String message, String hint);
     }
 
-    private YamlText(YAMLParser parser, IntFunction<Place> places, Errors errors, boolean dataJuicer) {
+    private YamlText(YAMLParser parser, IntFunction<Place> locations, Errors errors, boolean dataJuicer) {
         this.parser = parser;
-        this.places = places;
+        this.locations = locations;
         this.errors = errors;
         this.dataJuicer = dataJuicer;
     }
@@ -44,13 +44,13 @@ public final class YamlText {
     /**
      * Parses a run's recipe or an override.
      *
-     * @param places maps a 1-based line number to a location
+     * @param locations maps a 1-based line number to a location
      * @throws RecipeException if the text is invalid or uses unsupported YAML features
      */
-    static YamlValue parse(String text, IntFunction<Place> places) {
-        Errors errors = (line, what, hint) -> new RecipeException(List.of(
-                new RecipeProblem(RecipeProblem.Code.SYNTAX, places.apply(line).toString(), "", what, hint)));
-        return parse(text, places, errors, false);
+    static YamlValue parse(String text, IntFunction<Place> locations) {
+        Errors errors = (line, message, hint) -> new RecipeException(List.of(
+                new RecipeProblem(RecipeProblem.Code.SYNTAX, locations.apply(line).toString(), "", message, hint)));
+        return parse(text, locations, errors, false);
     }
 
     /**
@@ -61,11 +61,11 @@ public final class YamlText {
         return parse(text, line -> new Place(Origin.Kind.FILE, file, line), errors, true);
     }
 
-    private static YamlValue parse(String text, IntFunction<Place> places, Errors errors, boolean dataJuicer) {
+    private static YamlValue parse(String text, IntFunction<Place> locations, Errors errors, boolean dataJuicer) {
         try (YAMLParser parser = FACTORY.createParser(text)) {
-            YamlText yaml = new YamlText(parser, places, errors, dataJuicer);
+            YamlText yaml = new YamlText(parser, locations, errors, dataJuicer);
             if (parser.nextToken() == null) {
-                return new YamlValue.Fields(Map.of(), places.apply(1));
+                return new YamlValue.Fields(Map.of(), locations.apply(1));
             }
             YamlValue value = yaml.value(0);
             if (parser.nextToken() != null) {
@@ -122,7 +122,7 @@ public final class YamlText {
             return items(depth);
         }
         String text = token == JsonToken.VALUE_NULL ? null : parser.getText();
-        return new YamlValue.Scalar(text, typed(token, text), here());
+        return new YamlValue.Scalar(text, typed(token, text), currentLocation());
     }
 
     private Object typed(JsonToken token, String text) throws IOException {
@@ -143,7 +143,7 @@ public final class YamlText {
     }
 
     private YamlValue fields(int depth) throws IOException {
-        Place start = here();
+        Place start = currentLocation();
         Map<String, YamlValue.Field> fields = new LinkedHashMap<>();
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
@@ -151,7 +151,7 @@ public final class YamlText {
             if (space.isPresent()) {
                 throw refuse("this line has " + space.get() + " where YAML needs a space", OddSpaces.HINT);
             }
-            Place keyPlace = here();
+            Place keyPlace = currentLocation();
             YamlValue.Field first = fields.get(name);
             if (first != null && !dataJuicer) {
                 throw refuse(
@@ -172,7 +172,7 @@ public final class YamlText {
     }
 
     private YamlValue items(int depth) throws IOException {
-        Place start = here();
+        Place start = currentLocation();
         List<YamlValue> values = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
             values.add(value(depth + 1));
@@ -180,12 +180,12 @@ public final class YamlText {
         return new YamlValue.Items(values, start);
     }
 
-    private Place here() {
-        return places.apply(parser.currentTokenLocation().getLineNr());
+    private Place currentLocation() {
+        return locations.apply(parser.currentTokenLocation().getLineNr());
     }
 
-    private RuntimeException refuse(String what, String hint) {
-        return errors.at(parser.currentTokenLocation().getLineNr(), what, hint);
+    private RuntimeException refuse(String message, String hint) {
+        return errors.at(parser.currentTokenLocation().getLineNr(), message, hint);
     }
 
     /** Returns a location-independent value for comparing scalars and lists. */

@@ -13,7 +13,7 @@ public sealed interface YamlValue {
     }
 
     /** Describes the value for an error message. */
-    String described();
+    String describe();
 
     /** A source location: a line in a file, or an override. */
     record Place(Origin.Kind kind, String source, int line) {
@@ -35,7 +35,7 @@ public sealed interface YamlValue {
      */
     record Scalar(String text, Object value, Place place) implements YamlValue {
         @Override
-        public String described() {
+        public String describe() {
             return text == null
                     ? "null"
                     : "'" + text + "'"
@@ -47,14 +47,14 @@ public sealed interface YamlValue {
 
     record Items(List<YamlValue> values, Place place) implements YamlValue {
         @Override
-        public String described() {
+        public String describe() {
             return "a list of " + values.size();
         }
     }
 
     record Fields(Map<String, Field> fields, Place place) implements YamlValue {
         @Override
-        public String described() {
+        public String describe() {
             return "a map with the keys " + fields.keySet();
         }
     }

@@ -26,22 +26,22 @@ public final class AnswerDigest {
      */
     public static double[] words(long sample, List<int[]> answers, double[] rewards) {
         int tokens = answers.stream().mapToInt(ids -> ids.length + 1).sum();
-        ByteBuffer written = ByteBuffer.allocate(Long.BYTES + tokens * Integer.BYTES);
-        written.putLong(sample);
+        ByteBuffer answerBytes = ByteBuffer.allocate(Long.BYTES + tokens * Integer.BYTES);
+        answerBytes.putLong(sample);
         for (int[] ids : answers) {
-            written.putInt(ids.length);
+            answerBytes.putInt(ids.length);
             for (int id : ids) {
-                written.putInt(id);
+                answerBytes.putInt(id);
             }
         }
-        ByteBuffer given = ByteBuffer.allocate((rewards.length + 1) * Long.BYTES);
-        given.putLong(sample);
+        ByteBuffer rewardBytes = ByteBuffer.allocate((rewards.length + 1) * Long.BYTES);
+        rewardBytes.putLong(sample);
         for (double reward : rewards) {
-            given.putDouble(reward);
+            rewardBytes.putDouble(reward);
         }
-        long first = Digest128.of(written.flip()).high();
-        long second = Digest128.of(given.flip()).high();
-        return new double[] {first >>> BITS, first & MASK, second >>> BITS, second & MASK};
+        long answerHash = Digest128.of(answerBytes.flip()).high();
+        long rewardHash = Digest128.of(rewardBytes.flip()).high();
+        return new double[] {answerHash >>> BITS, answerHash & MASK, rewardHash >>> BITS, rewardHash & MASK};
     }
 
     /** The digest of a step from the sums over its prompts. */

@@ -24,15 +24,15 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
      * Returns a copy with about {@code characters} of text at most. The middle of a long text is replaced by a count of
      * the omitted characters.
      */
-    public AnsweredPrompt within(int characters) {
-        int each = characters / (answers.size() + 1);
+    public AnsweredPrompt truncatedTo(int characters) {
+        int charsPerText = characters / (answers.size() + 1);
         return new AnsweredPrompt(
                 step,
                 sample,
-                shortened(prompt, each),
+                shortened(prompt, charsPerText),
                 answers.stream()
                         .map(answer -> new Scored(
-                                shortened(answer.text, each),
+                                shortened(answer.text, charsPerText),
                                 answer.tokens,
                                 answer.verdict,
                                 answer.reward,
@@ -40,18 +40,18 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
                         .toList());
     }
 
-    private static String shortened(String text, int most) {
-        if (text.length() <= most) {
+    private static String shortened(String text, int maxChars) {
+        if (text.length() <= maxChars) {
             return text;
         }
-        int head = whole(text, most / 2);
-        int tail = whole(text, text.length() - most / 2);
+        int head = codePointBoundary(text, maxChars / 2);
+        int tail = codePointBoundary(text, text.length() - maxChars / 2);
         return text.substring(0, head) + " […" + (tail - head) + " characters…] " + text.substring(tail);
     }
 
     /** Moves an index forward if it would split a surrogate pair. */
-    private static int whole(String text, int index) {
-        boolean inside = index > 0 && index < text.length() && Character.isLowSurrogate(text.charAt(index));
-        return inside ? index + 1 : index;
+    private static int codePointBoundary(String text, int index) {
+        boolean splitsPair = index > 0 && index < text.length() && Character.isLowSurrogate(text.charAt(index));
+        return splitsPair ? index + 1 : index;
     }
 }

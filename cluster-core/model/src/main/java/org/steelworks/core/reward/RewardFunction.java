@@ -48,17 +48,17 @@ public interface RewardFunction extends AutoCloseable {
      * Scores all answers to one prompt.
      *
      * @param row the prompt's dataset row, as JSON
-     * @param working called periodically to signal progress
+     * @param onProgress called periodically to signal progress
      * @return one result per answer, in order
      * @throws RewardFailed if the reward rule itself fails. A failure is never turned into a reward of 0
      */
-    List<Judged> judge(int[] prompt, String row, List<Answer> answers, Runnable working);
+    List<Judged> judge(int[] prompt, String row, List<Answer> answers, Runnable onProgress);
 
     /** Returns the readable text of a prompt. */
     String prompt(int[] prompt, String row);
 
     /** Returns the stop token IDs. */
-    Set<Integer> ends();
+    Set<Integer> stopTokens();
 
     @Override
     void close();

@@ -41,12 +41,12 @@ public record EvaluationSpec(
         TrainSpec.Device device,
         TrainSpec.Precision precision) {
     /** Selects a benchmark's default split. */
-    public static final String USUAL = "usual";
+    public static final String DEFAULT_SPLIT = "usual";
 
     /** The prompt styles. */
     public static final List<String> STYLES = List.of("original", "lm-eval");
     /** The data splits. Each benchmark defines its own default. */
-    public static final List<String> SPLITS = List.of(USUAL, "dev", "val", "test");
+    public static final List<String> SPLITS = List.of(DEFAULT_SPLIT, "dev", "val", "test");
 
     /** All checkpoints of a run, as they appear. */
     public static final String ALL = "all";

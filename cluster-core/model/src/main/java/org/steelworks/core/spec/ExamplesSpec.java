@@ -138,10 +138,10 @@ public record ExamplesSpec(
                 epochs);
     }
 
-    public ExamplesSpec withSources(List<Source> trained, List<Source> measured) {
+    public ExamplesSpec withSources(List<Source> newTrain, List<Source> newValidation) {
         return new ExamplesSpec(
-                trained,
-                measured,
+                newTrain,
+                newValidation,
                 validationShare,
                 format,
                 fields,
@@ -155,14 +155,14 @@ public record ExamplesSpec(
                 epochs);
     }
 
-    public ExamplesSpec withTemplate(String other) {
+    public ExamplesSpec withTemplate(String newTemplate) {
         return new ExamplesSpec(
                 train,
                 validation,
                 validationShare,
                 format,
                 fields,
-                other,
+                newTemplate,
                 system,
                 thinking,
                 specialInText,

@@ -177,7 +177,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
     }
 
     /** Returns whether every worker needs the starting weights at each step, as the reference model. */
-    public boolean needsStart() {
+    public boolean needsStartingWeights() {
         return method.match(sft -> false, dpo -> !dpo.keepReference, grpo -> grpo.kl != 0);
     }
 
@@ -190,7 +190,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
         return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, ends)) : this;
     }
 
-    public ObjectiveSpec withSampleLength(int numbers) {
-        return new ObjectiveSpec(numbers, method);
+    public ObjectiveSpec withSampleLength(int length) {
+        return new ObjectiveSpec(length, method);
     }
 }

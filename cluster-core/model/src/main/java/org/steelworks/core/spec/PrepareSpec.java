@@ -24,14 +24,14 @@ public record PrepareSpec(
         boolean trace,
         int traceSample) {
     /** Leaves the choice to the command line or to detection from the file's content. */
-    public static final String BY_COMMAND = "auto";
+    public static final String AUTO = "auto";
 
     /** The ways to split a text file into documents. */
-    public static final List<String> DOCUMENTS = List.of(BY_COMMAND, "file", "paragraph", "line");
+    public static final List<String> DOCUMENTS = List.of(AUTO, "file", "paragraph", "line");
 
     /** The supported encodings. */
     public static final List<String> ENCODINGS = List.of(
-            BY_COMMAND,
+            AUTO,
             "UTF-8",
             "UTF-16LE",
             "UTF-16BE",

@@ -18,11 +18,11 @@ public enum RunKind implements Keyed {
     VERIFY(false, "step");
 
     private final boolean trains;
-    private final String progress;
+    private final String progressUnit;
 
-    RunKind(boolean trains, String progress) {
+    RunKind(boolean trains, String progressUnit) {
         this.trains = trains;
-        this.progress = progress;
+        this.progressUnit = progressUnit;
     }
 
     /** The kind with this key; empty if this build does not know it. */
@@ -44,12 +44,12 @@ public enum RunKind implements Keyed {
     }
 
     /** Returns whether the job fine-tunes an existing model on examples, pairs or prompts. */
-    public boolean tunes() {
+    public boolean isFineTuning() {
         return this == SFT || this == DPO || this == GRPO;
     }
 
     /** Returns the unit of the job's progress, as a singular noun. */
-    public String progress() {
-        return progress;
+    public String progressUnit() {
+        return progressUnit;
     }
 }

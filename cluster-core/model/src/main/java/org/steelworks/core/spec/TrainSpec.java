@@ -200,20 +200,20 @@ public record TrainSpec(
     }
 
     /** Returns a copy whose batch sizes are multiplied by the number of sequences per sample. */
-    public TrainSpec withRows(int ofSample) {
-        return with(steps, globalBatch * ofSample, microBatch * ofSample, accumulate, schedule, recomputeLayers);
+    public TrainSpec withRows(int rowsPerSample) {
+        return with(steps, globalBatch * rowsPerSample, microBatch * rowsPerSample, accumulate, schedule, recomputeLayers);
     }
 
     /** Returns a copy with the given step count. If the decay length is unset, it is fixed to that count. */
-    public TrainSpec withSteps(long known) {
+    public TrainSpec withSteps(long totalSteps) {
         Schedule decay = schedule.decaySteps() == 0
-                ? new Schedule(schedule.name(), schedule.warmupSteps(), schedule.minLr(), schedule.microSteps(), known)
+                ? new Schedule(schedule.name(), schedule.warmupSteps(), schedule.minLr(), schedule.microSteps(), totalSteps)
                 : schedule;
-        return with(known, globalBatch, microBatch, accumulate, decay, recomputeLayers);
+        return with(totalSteps, globalBatch, microBatch, accumulate, decay, recomputeLayers);
     }
 
     /** Returns a copy that stops at step {@code last} and keeps the same learning rates. */
-    public TrainSpec cutAt(long last) {
+    public TrainSpec truncatedAt(long last) {
         // the first call fixes the end of the decay
         return withSteps(steps).withSteps(last);
     }
@@ -222,7 +222,7 @@ public record TrainSpec(
      * Returns a copy with the same leaves but a different precision, micro-batch size and recomputation. {@code micro}
      * must divide {@link #leafSequences}.
      */
-    public TrainSpec withPass(Precision products, int micro, int recomputed) {
+    public TrainSpec withPass(Precision newPrecision, int micro, int recomputed) {
         return new TrainSpec(
                 steps,
                 globalBatch,
@@ -230,7 +230,7 @@ public record TrainSpec(
                 leafSequences() / micro,
                 optimizer,
                 schedule,
-                products,
+                newPrecision,
                 seed,
                 ignoreIndex,
                 loss,
@@ -243,14 +243,14 @@ public record TrainSpec(
                 reduceDtype);
     }
 
-    private TrainSpec with(long total, int batch, int micro, int accumulated, Schedule rates, int recomputed) {
+    private TrainSpec with(long total, int batch, int micro, int accumulated, Schedule newSchedule, int recomputed) {
         return new TrainSpec(
                 total,
                 batch,
                 micro,
                 accumulated,
                 optimizer,
-                rates,
+                newSchedule,
                 precision,
                 seed,
                 ignoreIndex,

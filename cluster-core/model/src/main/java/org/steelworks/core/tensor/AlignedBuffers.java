@@ -25,8 +25,8 @@ public final class AlignedBuffers {
                     + bytes + " were asked for: split the vector");
         }
         ByteBuffer raw = ByteBuffer.allocateDirect((int) bytes + ALIGNMENT - 1);
-        int beyond = raw.alignmentOffset(0, ALIGNMENT);
-        int first = beyond == 0 ? 0 : ALIGNMENT - beyond;
+        int misalignment = raw.alignmentOffset(0, ALIGNMENT);
+        int first = misalignment == 0 ? 0 : ALIGNMENT - misalignment;
         return raw.slice(first, (int) bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 

@@ -18,12 +18,12 @@ public interface BufferSource {
         }
 
         @Override
-        public boolean hasRoom(long bytes) {
+        public boolean hasSharedCapacity(long bytes) {
             return false;
         }
 
         @Override
-        public void renew(ByteBuffer buffer) {}
+        public void invalidate(ByteBuffer buffer) {}
     };
 
     /** Allocates a zeroed buffer with the guarantees of {@link AlignedBuffers#allocate(long)}. Thread-safe. */
@@ -36,14 +36,14 @@ public interface BufferSource {
      * @param name identifies the content, using letters, digits and hyphens
      */
     default CommonBuffer common(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
-        return CommonBuffer.alone(bytes, filler);
+        return CommonBuffer.allocatePrivate(bytes, filler);
     }
 
     /** Returns whether other processes can read this buffer, or slice of a buffer, in place. Thread-safe. */
     boolean shares(ByteBuffer buffer);
 
     /** Returns whether this many bytes of shared memory are available. Thread-safe. */
-    boolean hasRoom(long bytes);
+    boolean hasSharedCapacity(long bytes);
 
     /**
      * Invalidates the items sent from a buffer. Call before overwriting its first byte. A receiver that has not
@@ -51,5 +51,5 @@ public interface BufferSource {
      *
      * @param buffer a buffer from this source, or a slice of one
      */
-    void renew(ByteBuffer buffer);
+    void invalidate(ByteBuffer buffer);
 }

@@ -19,7 +19,7 @@ public interface CommonBuffer extends AutoCloseable {
     }
 
     /** Creates and fills a buffer in private memory. */
-    static CommonBuffer alone(long bytes, Filler filler) throws IOException {
+    static CommonBuffer allocatePrivate(long bytes, Filler filler) throws IOException {
         ByteBuffer buffer = AlignedBuffers.allocate(bytes);
         filler.fill(buffer);
         return new CommonBuffer() {

@@ -31,7 +31,7 @@ class BucketPlanTest {
     }
 
     @Test
-    void shouldRefuseAModelThatARunCannotHave() {
+    void shouldRejectAModelWithTooManyBuckets() {
         assertThatThrownBy(() -> BucketPlan.of(model(200)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("131072 at most");

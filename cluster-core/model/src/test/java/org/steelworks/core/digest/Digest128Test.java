@@ -53,30 +53,30 @@ class Digest128Test {
         for (int length = 0; length <= 4_200; length++) {
             assertThat(Digest128.of(ByteBuffer.wrap(bytes, 0, length)))
                     .as("%d bytes", length)
-                    .isEqualTo(other(bytes, length));
+                    .isEqualTo(referenceDigest(bytes, length));
         }
         for (int i = 0; i < 2_000; i++) {
             int length = random.nextInt(bytes.length + 1);
             DigestStream stream = new DigestStream();
-            for (int at = 0; at < length; ) {
-                int piece = Math.min(length - at, 1 + random.nextInt(random.nextBoolean() ? 80 : 3_000));
+            for (int offset = 0; offset < length; ) {
+                int piece = Math.min(length - offset, 1 + random.nextInt(random.nextBoolean() ? 80 : 3_000));
                 ByteBuffer from = random.nextBoolean() ? direct.duplicate() : ByteBuffer.wrap(bytes);
-                stream.put(from.position(at).limit(at + piece));
-                at += piece;
+                stream.put(from.position(offset).limit(offset + piece));
+                offset += piece;
             }
-            assertThat(stream.digest()).as("%d bytes in pieces", length).isEqualTo(other(bytes, length));
+            assertThat(stream.digest()).as("%d bytes in pieces", length).isEqualTo(referenceDigest(bytes, length));
         }
     }
 
     @Test
-    void shouldTakeNothingMoreAfterTheDigest() {
+    void shouldRejectInputAfterFinishing() {
         DigestStream stream = new DigestStream().put(ByteBuffer.wrap(new byte[] {1}));
 
         assertThat(stream.digest()).isEqualTo(stream.digest());
         assertThatThrownBy(() -> stream.put(ByteBuffer.wrap(new byte[] {1}))).hasMessageContaining("already computed");
     }
 
-    private static Digest128 other(byte[] bytes, int length) {
+    private static Digest128 referenceDigest(byte[] bytes, int length) {
         HashValue128 value = Hashing.xxh3_128().hashBytesTo128Bits(bytes, 0, length);
         return new Digest128(value.getMostSignificantBits(), value.getLeastSignificantBits());
     }
@@ -98,7 +98,7 @@ class Digest128Test {
     }
 
     @Test
-    void shouldReadItsOwnTextAndRefuseOthers() {
+    void shouldRoundTripHexAndRejectInvalidText() {
         Digest128 digest = Digest128.of(ByteBuffer.wrap(new byte[] {7}));
 
         assertThat(Digest128.parse(digest.hex())).isEqualTo(digest);

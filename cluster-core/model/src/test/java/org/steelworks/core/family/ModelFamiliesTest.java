@@ -31,7 +31,7 @@ class ModelFamiliesTest {
         "qwen3,   151936, 22016, 32, 32768,  32768, -1, -1"
     })
     void shouldNeedNothingButTheModelType(
-            String type, int vocabulary, int inner, int kvHeads, int stated, int longest, int bos, int eos) {
+            String type, int vocabulary, int inner, int kvHeads, int maxPositionEmbeddings, int maxPositions, int bos, int eos) {
         ModelSpec spec = read("'model_type': '" + type + "'");
 
         assertThat(List.of(
@@ -42,7 +42,7 @@ class ModelFamiliesTest {
                         spec.maxPositions(),
                         spec.bosId(),
                         spec.eosId()))
-                .containsExactly(vocabulary, inner, kvHeads, stated, longest, bos, eos);
+                .containsExactly(vocabulary, inner, kvHeads, maxPositionEmbeddings, maxPositions, bos, eos);
     }
 
     @Test

@@ -34,7 +34,7 @@ class AppendRuleTest {
     }
 
     @Test
-    void shouldRefuseTheSameContentByName() {
+    void shouldRejectAndNameDuplicateShards() {
         DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
         AppendRule.Candidate copy = new AppendRule.Candidate(0, "copy-of-b.bin", B.entry());
         assertThat(AppendRule.decide(ledger, List.of(C, copy), 5))
@@ -50,20 +50,20 @@ class AppendRuleTest {
 
     @Test
     void shouldBeginAMixtureAndAddToOneOfItsSets() {
-        DataLedger begun = accepted(AppendRule.decide(mixture(), List.of(A, inSet(1, B)), 0));
-        assertThat(begun.sets().get(0).segments()).containsExactly(new Segment(0, 0, 0, List.of(A.entry())));
-        assertThat(begun.sets().get(1).segments()).containsExactly(new Segment(0, 0, 1, List.of(B.entry())));
+        DataLedger initial = accepted(AppendRule.decide(mixture(), List.of(A, inSet(1, B)), 0));
+        assertThat(initial.sets().get(0).segments()).containsExactly(new Segment(0, 0, 0, List.of(A.entry())));
+        assertThat(initial.sets().get(1).segments()).containsExactly(new Segment(0, 0, 1, List.of(B.entry())));
 
-        AppendRule.Decision decision = AppendRule.decide(begun, List.of(inSet(1, C)), 9);
-        DataLedger longer = accepted(decision);
-        assertThat(longer.sets().get(0)).isEqualTo(begun.sets().get(0));
-        assertThat(longer.sets().get(1).segments().get(1))
+        AppendRule.Decision decision = AppendRule.decide(initial, List.of(inSet(1, C)), 9);
+        DataLedger extended = accepted(decision);
+        assertThat(extended.sets().get(0)).isEqualTo(initial.sets().get(0));
+        assertThat(extended.sets().get(1).segments().get(1))
                 .as("set 1 has 6 of the first 9 samples, half of its second pass of 4")
                 .isEqualTo(new Segment(6, 2, 2, List.of(C.entry())));
         assertThat(decision.reason())
                 .isEqualTo("segment 2 begins at sample 6 of set 1: 6 new blocks permuted together"
                         + " with 2 blocks not trained yet");
-        assertThat(AppendRule.decide(longer, List.of(inSet(1, candidate("d.bin", 'd', 1))), 3))
+        assertThat(AppendRule.decide(extended, List.of(inSet(1, candidate("d.bin", 'd', 1))), 3))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("sample 2 of set 1 lies before the current segment, which begins at 6"));
     }
@@ -95,7 +95,7 @@ class AppendRuleTest {
     }
 
     @Test
-    void shouldRefuseThePastAndTheEmpty() {
+    void shouldRejectRetroactiveOrEmptyAdditions() {
         DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
         DataLedger two = accepted(AppendRule.decide(ledger, List.of(B), 8));
         assertThat(AppendRule.decide(two, List.of(C), 7)).isInstanceOf(AppendRule.Refuse.class);
@@ -133,7 +133,7 @@ class AppendRuleTest {
     }
 
     @Test
-    void shouldTellWhatWasUsedByThen() {
+    void shouldReturnThePartUsedBeforeASample() {
         DataLedger one = accepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
         DataLedger two = accepted(AppendRule.decide(one, List.of(B), 3));
         DataLedger three = accepted(AppendRule.decide(two, List.of(C), 3));
@@ -171,8 +171,8 @@ class AppendRuleTest {
     }
 
     private static long carriedAt(DataLedger ledger, long sample) {
-        DataLedger longer = accepted(AppendRule.decide(ledger, List.of(C), sample));
-        return longer.sets().get(0).segments().get(longer.segmentCount() - 1).carried();
+        DataLedger extended = accepted(AppendRule.decide(ledger, List.of(C), sample));
+        return extended.sets().get(0).segments().get(extended.segmentCount() - 1).carried();
     }
 
     private static DataLedger accepted(AppendRule.Decision decision) {

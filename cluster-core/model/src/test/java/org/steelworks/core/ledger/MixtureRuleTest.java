@@ -8,19 +8,19 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.digest.CanonicalJson;
 
 class MixtureRuleTest {
-    private static final DataLedger BEGUN = accepted(
+    private static final DataLedger INITIAL = accepted(
             AppendRule.decide(DataLedger.empty(List.of(1L, 2L)), List.of(shard(0, 'a', 10), shard(1, 'b', 4)), 0));
 
     @Test
     void shouldDrawWithOtherWeightsFromASampleOn() {
-        AppendRule.Decision decision = MixtureRule.decide(BEGUN, List.of(3L, 1L), 9);
+        AppendRule.Decision decision = MixtureRule.decide(INITIAL, List.of(3L, 1L), 9);
         DataLedger mixed = accepted(decision);
 
         assertThat(decision.reason()).isEqualTo("sets are drawn as 3 : 1 from sample 9 of the run on");
-        assertThat(mixed.sets()).as("what they have and what they delivered").isEqualTo(BEGUN.sets());
+        assertThat(mixed.sets()).as("what they have and what they delivered").isEqualTo(INITIAL.sets());
         assertThat(mixed.weights()).containsExactly(3L, 1L);
         for (long n = 0; n < 9; n++) {
-            assertThat(mixed.mixture().at(n)).isEqualTo(BEGUN.mixture().at(n));
+            assertThat(mixed.mixture().at(n)).isEqualTo(INITIAL.mixture().at(n));
         }
         assertThat(mixed.mixture().count(0, 9)).isEqualTo(3);
         assertThat(mixed.mixture().count(0, 13)).isEqualTo(6);
@@ -28,53 +28,53 @@ class MixtureRuleTest {
     }
 
     @Test
-    void shouldAddWhereTheSetsStandAfterAChange() {
-        DataLedger mixed = accepted(MixtureRule.decide(BEGUN, List.of(3L, 1L), 9));
-        DataLedger longer = accepted(AppendRule.decide(mixed, List.of(shard(1, 'c', 6)), 13));
-        assertThat(longer.sets().get(1).segments().get(1))
+    void shouldAppendAtTheSetPositionAfterAWeightChange() {
+        DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
+        DataLedger extended = accepted(AppendRule.decide(mixed, List.of(shard(1, 'c', 6)), 13));
+        assertThat(extended.sets().get(1).segments().get(1))
                 .as("six samples before the change and one behind it, one of the second pass is left")
                 .isEqualTo(new Segment(7, 1, 2, List.of(shard(1, 'c', 6).entry())));
-        assertThat(longer.changes()).isEqualTo(mixed.changes());
+        assertThat(extended.changes()).isEqualTo(mixed.changes());
     }
 
     @Test
-    void shouldGiveTheSameLedgerInWhicheverOrderTheyComeInTogether() {
+    void shouldCommuteWithAnAppendAtTheSameSample() {
         List<AppendRule.Candidate> added = List.of(shard(0, 'c', 6));
-        DataLedger first = accepted(AppendRule.decide(BEGUN, added, 9));
+        DataLedger first = accepted(AppendRule.decide(INITIAL, added, 9));
         assertThat(accepted(MixtureRule.decide(first, List.of(0L, 1L), 9)))
                 .isEqualTo(
-                        accepted(AppendRule.decide(accepted(MixtureRule.decide(BEGUN, List.of(0L, 1L), 9)), added, 9)));
+                        accepted(AppendRule.decide(accepted(MixtureRule.decide(INITIAL, List.of(0L, 1L), 9)), added, 9)));
     }
 
     @Test
-    void shouldKeepTheLastOfTheWeightsThatComeInTogether() {
-        DataLedger once = accepted(MixtureRule.decide(BEGUN, List.of(3L, 1L), 9));
+    void shouldKeepTheLastChangeAtTheSameSample() {
+        DataLedger once = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
         DataLedger twice = accepted(MixtureRule.decide(once, List.of(1L, 1L), 9));
         assertThat(twice.changes()).containsExactly(new WeightChange(9, List.of(1L, 1L)));
-        DataLedger back = accepted(MixtureRule.decide(once, List.of(1L, 2L), 9));
-        assertThat(back.changes()).containsExactly(new WeightChange(9, List.of(1L, 2L)));
+        DataLedger reverted = accepted(MixtureRule.decide(once, List.of(1L, 2L), 9));
+        assertThat(reverted.changes()).containsExactly(new WeightChange(9, List.of(1L, 2L)));
     }
 
     @Test
-    void shouldRefuseWhatChangesNothingOrThePast() {
-        assertThat(MixtureRule.decide(BEGUN, List.of(1L, 2L), 9))
+    void shouldRejectNoOpAndRetroactiveChanges() {
+        assertThat(MixtureRule.decide(INITIAL, List.of(1L, 2L), 9))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .isEqualTo("the run draws its sets as 1 : 2 already"));
-        DataLedger mixed = accepted(MixtureRule.decide(BEGUN, List.of(3L, 1L), 9));
+        DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
         assertThat(MixtureRule.decide(mixed, List.of(3L, 1L), 30)).isInstanceOf(AppendRule.Refuse.class);
         assertThat(MixtureRule.decide(mixed, List.of(1L, 2L), 8))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("after sample 8 the weights were changed already"));
-        DataLedger added = accepted(AppendRule.decide(BEGUN, List.of(shard(1, 'c', 6)), 9));
+        DataLedger added = accepted(AppendRule.decide(INITIAL, List.of(shard(1, 'c', 6)), 9));
         assertThat(MixtureRule.decide(added, List.of(3L, 1L), 6))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("after sample 6 data were added to set 1 already"));
-        assertThatThrownBy(() -> MixtureRule.decide(BEGUN, List.of(1L, 2L, 3L), 9))
+        assertThatThrownBy(() -> MixtureRule.decide(INITIAL, List.of(1L, 2L, 3L), 9))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void shouldRefuseTheMixtureOfASoleSet() {
+    void shouldRejectWeightsForASingleSet() {
         DataLedger one = accepted(AppendRule.decide(DataLedger.empty(), List.of(shard(0, 'a', 10)), 0));
         assertThat(MixtureRule.decide(one, List.of(3L), 9))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
@@ -85,30 +85,30 @@ class MixtureRuleTest {
     }
 
     @Test
-    void shouldTellWhatWasUsedByThen() {
-        DataLedger mixed = accepted(MixtureRule.decide(BEGUN, List.of(3L, 1L), 9));
+    void shouldReturnThePartUsedBeforeASample() {
+        DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
         DataLedger later = accepted(MixtureRule.decide(mixed, List.of(0L, 1L), 20));
-        assertThat(later.usedBefore(9)).as("nothing was drawn with them yet").isEqualTo(BEGUN);
+        assertThat(later.usedBefore(9)).as("nothing was drawn with them yet").isEqualTo(INITIAL);
         assertThat(later.usedBefore(10)).isEqualTo(mixed);
         assertThat(later.usedBefore(20)).isEqualTo(mixed);
         assertThat(later.usedBefore(21)).isEqualTo(later);
-        DataLedger resting = accepted(AppendRule.decide(later, List.of(shard(0, 'c', 6)), 24));
-        assertThat(resting.usedBefore(1000))
+        DataLedger paused = accepted(AppendRule.decide(later, List.of(shard(0, 'c', 6)), 24));
+        assertThat(paused.usedBefore(1000))
                 .as("a set that rests has delivered nothing of what it got")
                 .isEqualTo(later);
-        DataLedger again = accepted(MixtureRule.decide(resting, List.of(1L, 1L), 30));
-        assertThat(again.usedBefore(30)).isEqualTo(later);
-        assertThat(again.usedBefore(31)).isEqualTo(again);
+        DataLedger resumed = accepted(MixtureRule.decide(paused, List.of(1L, 1L), 30));
+        assertThat(resumed.usedBefore(30)).isEqualTo(later);
+        assertThat(resumed.usedBefore(31)).isEqualTo(resumed);
     }
 
     @Test
     void shouldWriteWeightsBeforeTheSetsInTheCanonicalText() {
-        DataLedger mixed = accepted(MixtureRule.decide(BEGUN, List.of(3L, 1L), 9));
+        DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
         DataLedger later = accepted(MixtureRule.decide(mixed, List.of(0L, 1L), 20));
         assertThat(later.toCanonicalJson())
                 .isEqualTo("{\"mixtures\":[{\"first_sample\":9,\"weights\":[3,1]},"
                         + "{\"first_sample\":20,\"weights\":[0,1]}],"
-                        + BEGUN.toCanonicalJson().substring(1));
+                        + INITIAL.toCanonicalJson().substring(1));
         assertThat(CanonicalJson.write(CanonicalJson.read(later.toCanonicalJson(), "ledger")))
                 .isEqualTo(later.toCanonicalJson());
     }

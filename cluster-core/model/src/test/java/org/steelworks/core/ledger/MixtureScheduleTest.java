@@ -20,7 +20,7 @@ class MixtureScheduleTest {
     }
 
     @Test
-    void shouldBeTheMixtureOfItsWeightsWhileNothingChanges() {
+    void shouldMatchAPlainMixtureWithoutChanges() {
         List<Long> weights = List.of(5L, 3L, 2L);
         MixtureSchedule schedule = new MixtureSchedule(weights, List.of());
         Mixture mixture = new Mixture(weights);
@@ -31,9 +31,9 @@ class MixtureScheduleTest {
     }
 
     @Test
-    void shouldForgetTheFirstWeightsWhereOthersCountFromTheBeginning() {
-        MixtureSchedule changed = new MixtureSchedule(List.of(1L, 2L), List.of(new WeightChange(0, List.of(3L, 1L))));
-        assertThat(drawn(changed, 40)).isEqualTo(drawn(new MixtureSchedule(List.of(3L, 1L), List.of()), 40));
+    void shouldReplaceTheInitialWeightsWithAChangeAtSampleZero() {
+        MixtureSchedule schedule = new MixtureSchedule(List.of(1L, 2L), List.of(new WeightChange(0, List.of(3L, 1L))));
+        assertThat(drawn(schedule, 40)).isEqualTo(drawn(new MixtureSchedule(List.of(3L, 1L), List.of()), 40));
     }
 
     @ParameterizedTest
@@ -41,24 +41,24 @@ class MixtureScheduleTest {
     void shouldCountEachSetWithoutGapsAndKeepItsShareFromEachChangeOn(long seed) {
         Random random = new Random(seed);
         int sets = 2 + random.nextInt(4);
-        List<Long> begun = weights(random, sets);
+        List<Long> initialWeights = weights(random, sets);
         List<WeightChange> changes = new ArrayList<>();
-        long place = random.nextInt(3) * (long) random.nextInt(200);
+        long position = random.nextInt(3) * (long) random.nextInt(200);
         for (int i = random.nextInt(8); i >= 0; i--) {
-            changes.add(new WeightChange(place, weights(random, sets)));
-            place += 1 + random.nextInt(250);
+            changes.add(new WeightChange(position, weights(random, sets)));
+            position += 1 + random.nextInt(250);
         }
-        MixtureSchedule mixture = new MixtureSchedule(begun, changes);
+        MixtureSchedule mixture = new MixtureSchedule(initialWeights, changes);
 
-        List<Long> weights = begun;
+        List<Long> weights = initialWeights;
         long[] counts = new long[sets];
         long[] atChange = new long[sets];
-        long changed = 0;
-        for (long n = 0; n < place + 300; n++) {
+        long lastChange = 0;
+        for (long n = 0; n < position + 300; n++) {
             for (WeightChange change : changes) {
                 if (change.firstSample() == n) {
                     weights = change.weights();
-                    changed = n;
+                    lastChange = n;
                     atChange = counts.clone();
                 }
             }
@@ -69,15 +69,15 @@ class MixtureScheduleTest {
             double total = weights.stream().mapToLong(w -> w).sum();
             for (int set = 0; set < sets; set++) {
                 assertThat(mixture.count(set, n + 1)).isEqualTo(counts[set]);
-                double share = (n + 1 - changed) * weights.get(set) / total;
+                double share = (n + 1 - lastChange) * weights.get(set) / total;
                 long since = counts[set] - atChange[set];
                 assertThat(Math.abs(since - share))
-                        .as("seed %d, set %d, sample %d of weights %s from %d on", seed, set, n, weights, changed)
+                        .as("seed %d, set %d, sample %d of weights %s from %d on", seed, set, n, weights, lastChange)
                         .isLessThan(sets == 2 ? 1 : sets);
                 if (weights.get(set) == 0) {
                     assertThat(since).as("set %d rests", set).isZero();
                 }
-                if ((n + 1 - changed) % (long) total == 0) {
+                if ((n + 1 - lastChange) % (long) total == 0) {
                     assertThat(since).as("exact after whole rounds").isEqualTo((long) share);
                 }
             }
@@ -90,8 +90,8 @@ class MixtureScheduleTest {
         assertThatThrownBy(() -> new MixtureSchedule(List.of(1L, 2L), List.of(three)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("2 sets");
-        List<WeightChange> back = List.of(new WeightChange(8, List.of(1L, 1L)), new WeightChange(7, List.of(1L, 3L)));
-        assertThatThrownBy(() -> new MixtureSchedule(List.of(1L, 2L), back))
+        List<WeightChange> outOfOrder = List.of(new WeightChange(8, List.of(1L, 1L)), new WeightChange(7, List.of(1L, 3L)));
+        assertThatThrownBy(() -> new MixtureSchedule(List.of(1L, 2L), outOfOrder))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("sample 8");
         assertThatThrownBy(() -> new WeightChange(-1, List.of(1L, 1L))).isInstanceOf(IllegalArgumentException.class);

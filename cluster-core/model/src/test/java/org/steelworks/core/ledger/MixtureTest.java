@@ -64,7 +64,7 @@ class MixtureTest {
     }
 
     @Test
-    void shouldReachFarSamplesOfLargeWeights() {
+    void shouldHandleLargeWeightsAndSampleIndices() {
         Mixture mixture = new Mixture(List.of(1L << 60, (1L << 60) + 1));
         long far = 1L << 61;
         assertThat(mixture.count(0, far) + mixture.count(1, far)).isEqualTo(far);
@@ -87,29 +87,29 @@ class MixtureTest {
 
     @Test
     void shouldReduceTheWeightsOfARecipe() {
-        assertThat(Mixture.wholeWeights(List.of(0.7, 0.3))).containsExactly(7L, 3L);
-        assertThat(Mixture.wholeWeights(List.of(1.0, 2.0))).containsExactly(1L, 2L);
-        assertThat(Mixture.wholeWeights(List.of(2.0e6, 4.0e6, 1.0e6))).containsExactly(2L, 4L, 1L);
-        assertThat(Mixture.wholeWeights(List.of(0.5))).containsExactly(1L);
-        assertThat(Mixture.wholeWeights(List.of(0.0, 0.5, 2.0e6))).containsExactly(0L, 1L, 4_000_000L);
-        assertThat(Mixture.wholeWeights(List.of(3.0e6, 0.0))).containsExactly(1L, 0L);
-        assertThat(Mixture.wholeWeights(List.of(1.0e-300, 3.0e-300))).containsExactly(1L, 3L);
-        assertThat(Mixture.wholeWeights(List.of(0.123456789012345, 1.0)))
+        assertThat(Mixture.integerWeights(List.of(0.7, 0.3))).containsExactly(7L, 3L);
+        assertThat(Mixture.integerWeights(List.of(1.0, 2.0))).containsExactly(1L, 2L);
+        assertThat(Mixture.integerWeights(List.of(2.0e6, 4.0e6, 1.0e6))).containsExactly(2L, 4L, 1L);
+        assertThat(Mixture.integerWeights(List.of(0.5))).containsExactly(1L);
+        assertThat(Mixture.integerWeights(List.of(0.0, 0.5, 2.0e6))).containsExactly(0L, 1L, 4_000_000L);
+        assertThat(Mixture.integerWeights(List.of(3.0e6, 0.0))).containsExactly(1L, 0L);
+        assertThat(Mixture.integerWeights(List.of(1.0e-300, 3.0e-300))).containsExactly(1L, 3L);
+        assertThat(Mixture.integerWeights(List.of(0.123456789012345, 1.0)))
                 .containsExactly(24691357802469L, 200000000000000L);
-        assertThat(Mixture.wholeWeights(List.of(1.0 / 3, 2.0 / 3))).containsExactly(333333333333333L, 666666666666667L);
+        assertThat(Mixture.integerWeights(List.of(1.0 / 3, 2.0 / 3))).containsExactly(333333333333333L, 666666666666667L);
     }
 
     @Test
-    void shouldRefuseWeightsThatAreNoProportion() {
+    void shouldRejectInvalidWeights() {
         for (double wrong : new double[] {-1, Double.NaN, Double.POSITIVE_INFINITY}) {
-            assertThatThrownBy(() -> Mixture.wholeWeights(List.of(1.0, wrong)))
+            assertThatThrownBy(() -> Mixture.integerWeights(List.of(1.0, wrong)))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining(wrong + " is not a finite number of at least 0");
         }
-        assertThatThrownBy(() -> Mixture.wholeWeights(List.of(0.0, 0.0)))
+        assertThatThrownBy(() -> Mixture.integerWeights(List.of(0.0, 0.0)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("all weights are 0");
-        assertThatThrownBy(() -> Mixture.wholeWeights(List.of(1.0, 1.0e-20)))
+        assertThatThrownBy(() -> Mixture.integerWeights(List.of(1.0, 1.0e-20)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("[1.0, 1.0E-20] cannot be expressed as a ratio of whole numbers below 2^62");
         assertThatThrownBy(() -> new Mixture(List.of())).isInstanceOf(IllegalArgumentException.class);

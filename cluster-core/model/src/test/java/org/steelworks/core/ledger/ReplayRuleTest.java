@@ -12,7 +12,7 @@ class ReplayRuleTest {
     private static final StepRecord RECORDED = new StepRecord(7, StepRecord.Outcome.APPLIED, G, W, 48, 56, null);
 
     @Test
-    void shouldRepeatWhereAllFieldsAreEqual() {
+    void shouldMatchIfAllFieldsAreEqual() {
         ReplayRule.Decision decision =
                 ReplayRule.decide(RECORDED, new StepRecord(7, StepRecord.Outcome.APPLIED, G, W, 48, 56, null));
 
@@ -21,7 +21,7 @@ class ReplayRuleTest {
     }
 
     @Test
-    void shouldCompareWeightsOnlyWhereBothHaveThem() {
+    void shouldCompareWeightDigestsOnlyIfBothHaveOne() {
         ReplayRule.Decision decision =
                 ReplayRule.decide(RECORDED, new StepRecord(7, StepRecord.Outcome.APPLIED, G, null, 48, 56, null));
 
@@ -45,7 +45,7 @@ class ReplayRuleTest {
     }
 
     @Test
-    void shouldRefuseRecordsThatCannotBe() {
+    void shouldRejectInvalidRecords() {
         assertThatThrownBy(() -> new StepRecord(0, StepRecord.Outcome.APPLIED, G, W, 0, 1, null))
                 .hasMessageContaining("count from 1");
         assertThatThrownBy(() -> new StepRecord(1, StepRecord.Outcome.APPLIED, G, W, 5, 4, null))

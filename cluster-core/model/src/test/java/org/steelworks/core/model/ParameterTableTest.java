@@ -39,7 +39,7 @@ class ParameterTableTest {
         "SOFTMOE_V3, RAW, 1036218642",
         "SOFTMOE_V3, SENET, 1122922770"
     })
-    void shouldCountTheOriginalsParameters(FeedForwardKind feedForward, MlpKind mlp, long parameters) {
+    void shouldMatchSteelLlmParameterCounts(FeedForwardKind feedForward, MlpKind mlp, long parameters) {
         assertThat(ParameterTable.of(steel(feedForward, mlp, false)).elements()).isEqualTo(parameters);
     }
 
@@ -51,7 +51,7 @@ class ParameterTableTest {
     }
 
     @Test
-    void shouldKeepPhiAndScaleBesideTheGainsAndScoreAmongTheProducts() {
+    void shouldStorePhiInTheFp32VectorAndScoreInTheMatmulVector() {
         ParameterTable cosine = ParameterTable.of(steel(FeedForwardKind.SOFTMOE_V3, MlpKind.RAW, false));
         ParameterTable scored = ParameterTable.of(steel(FeedForwardKind.SOFTMOE_V2, MlpKind.RAW, false));
 

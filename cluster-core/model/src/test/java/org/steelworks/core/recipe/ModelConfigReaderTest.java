@@ -46,7 +46,7 @@ class ModelConfigReaderTest {
     }
 
     @Test
-    void shouldUseTheOriginalsDefaults() {
+    void shouldUseSteelLlmDefaults() {
         ModelSpec spec = ModelConfigReader.read(
                 "{\"FFN_type\":\"raw\",\"mlp_type\":\"raw\",\"mlp_div_ratio\":1,\"num_key_value_heads\":null}", "c");
 
@@ -87,14 +87,14 @@ class ModelConfigReaderTest {
                 "\"num_attention_heads\": 32|\"num_attention_heads\": 31|multiple",
                 "\"rope_theta\": 1000000.0|\"rope_theta\": 1.0, \"rope_scaling\": {\"factor\": 2}|rope_scaling"
             })
-    void shouldNameFileAndKeyOfWhatItRefuses(String found, String replaced, String named) {
-        String text = RELEASED.replace(found, replaced);
+    void shouldNameTheFileAndKeyOfAnInvalidValue(String target, String replacement, String expectedMessage) {
+        String text = RELEASED.replace(target, replacement);
         assertThat(text).isNotEqualTo(RELEASED);
 
         assertThatThrownBy(() -> ModelConfigReader.read(text, "some/config.json"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("some/config.json")
-                .hasMessageContaining(named);
+                .hasMessageContaining(expectedMessage);
     }
 
     /** The forms that transformers 4 and 5 write for a base of 500,000. */
@@ -112,8 +112,8 @@ class ModelConfigReaderTest {
                 "\"layer_types\": [\"full_attention\"], \"rope_parameters\": {\"full_attention\": {\"rope_theta\": 500000.0},"
                         + " \"sliding_attention\": {\"rope_type\": \"linear\", \"rope_theta\": 10000.0}}"
             })
-    void shouldFindTheRotaryBaseWhereverItStands(String written) {
-        String text = RELEASED.replace("\"rope_theta\": 1000000.0", written);
+    void shouldFindRopeThetaInEveryLayout(String ropeJson) {
+        String text = RELEASED.replace("\"rope_theta\": 1000000.0", ropeJson);
 
         ModelSpec spec = ModelConfigReader.read(text, "config.json");
 
@@ -134,13 +134,13 @@ class ModelConfigReaderTest {
                 "\"rope_parameters\": {\"rope_theta\": \"high\"}|rope_parameters.rope_theta is \"high\"",
                 "\"rope_parameters\": 500000|rope_parameters is 500000"
             })
-    void shouldRefuseRotaryFrequenciesThatAreNotComputed(String written, String named) {
-        String text = RELEASED.replace("\"rope_theta\": 1000000.0", written);
+    void shouldRejectUnsupportedRopeSettings(String ropeJson, String expectedMessage) {
+        String text = RELEASED.replace("\"rope_theta\": 1000000.0", ropeJson);
 
         assertThatThrownBy(() -> ModelConfigReader.read(text, "some/config.json"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("some/config.json: key ")
-                .hasMessageContaining(named);
+                .hasMessageContaining(expectedMessage);
     }
 
     @Test

@@ -34,13 +34,13 @@ class ObjectiveKeysTest {
     }
 
     @Test
-    void shouldSayWhoNeedsTheModelThatARunBeganWith() throws Exception {
-        assertThat(dpo().needsStart()).isFalse();
-        assertThat(dpo("dpo.keep_reference=false").needsStart()).isTrue();
-        assertThat(RecipeReader.objective(RunKind.GRPO, List.of()).needsStart()).isTrue();
-        assertThat(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")).needsStart())
+    void shouldReportWhichObjectivesNeedTheInitialModel() throws Exception {
+        assertThat(dpo().needsStartingWeights()).isFalse();
+        assertThat(dpo("dpo.keep_reference=false").needsStartingWeights()).isTrue();
+        assertThat(RecipeReader.objective(RunKind.GRPO, List.of()).needsStartingWeights()).isTrue();
+        assertThat(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")).needsStartingWeights())
                 .isFalse();
-        assertThat(RecipeReader.objective(RunKind.SFT, List.of()).needsStart()).isFalse();
+        assertThat(RecipeReader.objective(RunKind.SFT, List.of()).needsStartingWeights()).isFalse();
     }
 
     @Test
@@ -53,7 +53,7 @@ class ObjectiveKeysTest {
     }
 
     @Test
-    void shouldRefuseModelsThatMixTheTokensOfACall() throws Exception {
+    void shouldRejectModelsThatMixTokensAcrossAForwardPass() throws Exception {
         ModelSpec mixing = TestModels.small()
                 .maxPositions(1024)
                 .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.RAW, 64, 4, 2, 1))

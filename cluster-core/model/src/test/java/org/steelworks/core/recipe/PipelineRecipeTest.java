@@ -90,14 +90,14 @@ class PipelineRecipeTest {
         Recipe recipe = read(STAGES, Map.of("STEEL_STAGES__3__EVAL__LIMIT", "7"), "stages.2.dpo.beta=0.5");
         Files.delete(folder.resolve("later/dpo.yaml"));
 
-        Recipe again = read(recipe.resolvedYaml());
+        Recipe reread = read(recipe.resolvedYaml());
 
-        assertThat(again.resolvedYaml()).isEqualTo(recipe.resolvedYaml());
-        assertThat(again.stages())
+        assertThat(reread.resolvedYaml()).isEqualTo(recipe.resolvedYaml());
+        assertThat(reread.stages())
                 .extracting(Recipe::spec)
                 .isEqualTo(recipe.stages().stream().map(Recipe::spec).toList());
-        assertThat(again.stages().get(1).training().objective().dpo().beta()).isEqualTo(0.5);
-        assertThat(again.stages().get(2).evaluation().limit()).isEqualTo(7);
+        assertThat(reread.stages().get(1).training().objective().dpo().beta()).isEqualTo(0.5);
+        assertThat(reread.stages().get(2).evaluation().limit()).isEqualTo(7);
     }
 
     @Test

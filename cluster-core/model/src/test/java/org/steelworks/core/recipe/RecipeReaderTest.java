@@ -109,7 +109,7 @@ class RecipeReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"kind:", "kind: null", "kind: ~", "kind: ''", "kind: []", "kind: {}", "kind: [pretrain]"})
-    void shouldRefuseARecipeWhoseKindIsNoWord(String line) {
+    void shouldRejectAnEmptyOrNonStringKind(String line) {
         assertThat(problems(MINIMAL.replace("kind: pretrain", line)))
                 .singleElement()
                 .satisfies(problem -> {
@@ -139,11 +139,11 @@ class RecipeReaderTest {
     @Test
     void shouldNameTheTokenizerOfARecipeWhoseFilesAreElsewhere() {
         String gone = MINIMAL.replace("configs/tiny.json", "/gone/tiny.json");
-        Path at = folder.resolve("run");
+        Path runFolder = folder.resolve("run");
 
-        assertThat(reader.tokenizer(gone.replace("model:", "model:\n  tokenizer: ../words"), "r", at))
+        assertThat(reader.tokenizer(gone.replace("model:", "model:\n  tokenizer: ../words"), "r", runFolder))
                 .isEqualTo(folder.resolve("words").toString());
-        assertThat(reader.tokenizer(gone, "r", at)).isNull();
+        assertThat(reader.tokenizer(gone, "r", runFolder)).isNull();
     }
 
     @Test
@@ -200,7 +200,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldReadAMixtureAndRefuseWhatIsNone() {
+    void shouldReadAMixtureAndRejectInvalidOnes() {
         assertThat(read(mixture("{path: a}, {path: b, weight: 2.5}"))
                         .training()
                         .data()
@@ -232,7 +232,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldReadTheOriginalsRecipeOfTheContract() throws IOException {
+    void shouldReadTheSteelLlmRecipe() throws IOException {
         Files.writeString(folder.resolve("configs/steel-1b.json"), "{}");
         ModelSpec large = ModelSpec.builder()
                 .vocabSize(151936)
@@ -286,7 +286,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldWriteALaterKeyOutOnlyWhereItWasGiven() {
+    void shouldWriteANewerKeyOnlyIfItWasSet() {
         String given = MINIMAL + "cluster: {other_machines: chapter}\n";
         assertThat(read(given).spec().cluster().otherMachines()).isEqualTo(ClusterSpec.OtherMachines.CHAPTER);
         assertThat(read(given).resolvedYaml()).contains("  other_machines: chapter\n");
@@ -295,7 +295,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldReadACleaningRecipe() {
+    void shouldReadAPreprocessingRecipe() {
         Recipe recipe = read("kind: prepare\nprepare: {in: [a.jsonl, raw], trace: true}\n");
 
         assertThat(recipe.prepare().inputs())
@@ -398,7 +398,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldTellWhatIsWrongInTheModelsFile() {
+    void shouldReportErrorsInTheModelConfig() {
         RecipeReader failing = new RecipeReader(path -> {
             throw new IllegalArgumentException("hidden_size is 0, must be at least 1");
         });
@@ -409,14 +409,14 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldSayThatAFileIsMissing() {
+    void shouldReportAMissingFile() {
         assertThatThrownBy(() -> reader.read(folder.resolve("none.yaml"), Overrides.none()))
                 .isInstanceOf(RecipeException.class)
                 .hasMessageContaining("none.yaml: there is no such file");
     }
 
     @Test
-    void shouldReadWhatAnEvaluationScores() {
+    void shouldReadAnEvaluationRecipe() {
         EvaluationSpec spec = read("kind: eval\neval: {model: run, tasks: [gsm8k, ppl], data: exams, few_shot: 4}\n")
                 .evaluation();
 
@@ -454,7 +454,7 @@ class RecipeReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"[]", "[gsm8k, gsm8k]", "[gsm9k]"})
-    void shouldRefuseTasksThatThereAreNot(String tasks) {
+    void shouldRejectEmptyDuplicateOrUnknownTasks(String tasks) {
         assertThat(problems("kind: eval\neval: {model: run, data: exams, tasks: " + tasks + "}\n"))
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.hint()).contains("cmmlu, ceval, mmlu, gsm8k, humaneval, ppl"));

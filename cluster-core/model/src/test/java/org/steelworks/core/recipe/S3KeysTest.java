@@ -49,7 +49,7 @@ class S3KeysTest {
     }
 
     @Test
-    void shouldNotTakeAUrlForALocalFolder() {
+    void shouldRejectAUrlAsALocalFolder() {
         assertThatThrownBy(() -> prepare("in: raw, out: s3://corpus/clean"))
                 .hasMessageContainingAll("prepare.out", "S3 URL");
     }

@@ -17,7 +17,7 @@ import org.steelworks.core.testkit.WrongInputs;
 /** Fuzzes the recipe reader. Every invalid input must be rejected with a {@link RecipeException}. */
 @ExtendWith(SeedExtension.class)
 class WrongRecipeTest implements Fuzzed {
-    private static final long MOST_MEMORY = 64L << 20;
+    private static final long MAX_MEMORY_BYTES = 64L << 20;
     private static final ModelSpec MODEL = TestModels.small().build();
     private static final List<String> RECIPES = List.of(
             """
@@ -59,7 +59,7 @@ class WrongRecipeTest implements Fuzzed {
 
     @Test
     void shouldReadOrRefuseAnyText(@TempDir Path folder, Random random) throws Exception {
-        readers(folder).get(0).give(10_000, random);
+        readers(folder).get(0).run(10_000, random);
     }
 
     @Override
@@ -77,7 +77,7 @@ class WrongRecipeTest implements Fuzzed {
         return List.of(new WrongInputs(
                 samples,
                 RecipeException.class,
-                MOST_MEMORY,
+                MAX_MEMORY_BYTES,
                 input -> reader.read(Files.write(file, input), Overrides.none())));
     }
 }

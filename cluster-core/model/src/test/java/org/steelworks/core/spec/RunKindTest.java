@@ -13,9 +13,9 @@ class RunKindTest {
 
     /** A cluster may mix two builds during a rolling upgrade, and the dashboard must still show every job. */
     @Test
-    void shouldTakeAKindOfANewerBuildForTraining() {
+    void shouldTreatAnUnknownKindAsTraining() {
         assertThat(RunKind.of("distill")).isEmpty();
         assertThat(RunKind.ofJob("distill").trains()).isTrue();
-        assertThat(RunKind.ofJob("distill").progress()).isEqualTo("step");
+        assertThat(RunKind.ofJob("distill").progressUnit()).isEqualTo("step");
     }
 }

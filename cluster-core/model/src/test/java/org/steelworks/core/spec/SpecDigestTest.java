@@ -43,36 +43,36 @@ class SpecDigestTest {
                 cluster);
     }
 
-    private static final ClusterSpec ONE = new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.OtherMachines.WAIT);
+    private static final ClusterSpec ONE_WORKER = new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.OtherMachines.WAIT);
 
     @Test
     void shouldEqualTheDigestComputedFromTheDocumentedText() {
         // sha256 of the documented text, computed by Python's json, decimal and hashlib.
-        assertThat(SpecDigest.of(run("/a", 20, 3407, ONE, 3), Map.of("/a/shards", "ab12")))
+        assertThat(SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "ab12")))
                 .isEqualTo("16aa0626e6198528bf68eebdca31f38bbded6e266cdab0c5c95cb48a2f8170cd");
     }
 
     @Test
-    void shouldDependOnTheDeviceWithoutNamingTheProcessor() {
-        RunSpec.Training cpu = run("/a", 20, 3407, ONE, 3);
+    void shouldIncludeTheDeviceUnlessItIsTheCpu() {
+        RunSpec.Training cpu = run("/a", 20, 3407, ONE_WORKER, 3);
         RunSpec.Training cuda = new RunSpec.Training(
-                cpu.model(), cpu.data(), on(TrainSpec.Device.CUDA, cpu.train()), cpu.checkpoint(), cpu.cluster());
+                cpu.model(), cpu.data(), withDevice(TrainSpec.Device.CUDA, cpu.train()), cpu.checkpoint(), cpu.cluster());
 
         assertThat(SpecDigest.canonicalJson(cpu, Map.of("/a/shards", "ab12"))).doesNotContain("device");
         assertThat(SpecDigest.canonicalJson(cuda, Map.of("/a/shards", "ab12"))).contains("\"device\":\"cuda\"");
     }
 
     @Test
-    void shouldNameBf16Sums() {
-        RunSpec.Training plain = run("/a", 20, 3407, ONE, 3);
+    void shouldIncludeABf16ReduceDtype() {
+        RunSpec.Training plain = run("/a", 20, 3407, ONE_WORKER, 3);
         TrainSpec train =
                 plain.train().withReduceDtype(TrainSpec.ReduceDtype.BF16).withSteps(30);
-        RunSpec.Training bf16 = new RunSpec.Training(plain.model(), plain.data(), train, plain.checkpoint(), ONE);
+        RunSpec.Training bf16 = new RunSpec.Training(plain.model(), plain.data(), train, plain.checkpoint(), ONE_WORKER);
 
         assertThat(SpecDigest.canonicalJson(bf16, Map.of("/a/shards", "ab12"))).contains("\"reduce_dtype\":\"bf16\"");
     }
 
-    private static TrainSpec on(TrainSpec.Device device, TrainSpec t) {
+    private static TrainSpec withDevice(TrainSpec.Device device, TrainSpec t) {
         return new TrainSpec(
                 t.steps(),
                 t.globalBatch(),
@@ -94,7 +94,7 @@ class SpecDigestTest {
 
     @Test
     void shouldNotDependOnStepsClusterCheckpointOrFolders() {
-        String digest = SpecDigest.of(run("/a", 20, 3407, ONE, 3), Map.of("/a/shards", "ab12"));
+        String digest = SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "ab12"));
 
         assertThat(SpecDigest.of(
                         run("/b", 99, 3407, new ClusterSpec(2, 8, 1, 4, ClusterSpec.OtherMachines.CHAPTER), 9),
@@ -104,11 +104,11 @@ class SpecDigestTest {
 
     @Test
     void shouldDependOnSeedAndDataContent() {
-        String digest = SpecDigest.of(run("/a", 20, 3407, ONE, 3), Map.of("/a/shards", "ab12"));
+        String digest = SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "ab12"));
 
-        assertThat(SpecDigest.of(run("/a", 20, 3408, ONE, 3), Map.of("/a/shards", "ab12")))
+        assertThat(SpecDigest.of(run("/a", 20, 3408, ONE_WORKER, 3), Map.of("/a/shards", "ab12")))
                 .isNotEqualTo(digest);
-        assertThat(SpecDigest.of(run("/a", 20, 3407, ONE, 3), Map.of("/a/shards", "ab13")))
+        assertThat(SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "ab13")))
                 .isNotEqualTo(digest);
     }
 
@@ -121,13 +121,13 @@ class SpecDigestTest {
                 .isEqualTo(digest);
         assertThat(mixture("/a/x", 2, "/a/y", 1)).isNotEqualTo(digest);
         assertThat(mixture("/a/y", 2, "/a/x", 1)).isNotEqualTo(digest);
-        assertThat(SpecDigest.of(run("/a", 20, 3407, ONE, 3), Map.of("/a/shards", "content 0")))
+        assertThat(SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "content 0")))
                 .isNotEqualTo(digest);
     }
 
     /** Returns the digest of a two-set mixture. Folders named y or two have "content 1", and the others "content 0". */
-    private static String mixture(String first, double weight, String second, double other) {
-        RunSpec.Training spec = run("/a", 20, 3407, ONE, 3);
+    private static String mixture(String first, double weight, String second, double secondWeight) {
+        RunSpec.Training spec = run("/a", 20, 3407, ONE_WORKER, 3);
         Map<String, String> contents =
                 Map.of("/a/x", "content 0", "/b/one", "content 0", "/a/y", "content 1", "/b/two", "content 1");
         return SpecDigest.of(
@@ -136,7 +136,7 @@ class SpecDigestTest {
                         new DataSpec(
                                 List.of(
                                         new DataSpec.ShardSource(first, weight),
-                                        new DataSpec.ShardSource(second, other)),
+                                        new DataSpec.ShardSource(second, secondWeight)),
                                 List.of(),
                                 64,
                                 DataSpec.Order.PERMUTED),
@@ -148,7 +148,7 @@ class SpecDigestTest {
 
     @Test
     void shouldNameThePathWithoutContentDigest() {
-        assertThatThrownBy(() -> SpecDigest.of(run("/a", 20, 3407, ONE, 3), Map.of()))
+        assertThatThrownBy(() -> SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of()))
                 .hasMessageContaining("data.train")
                 .hasMessageContaining("/a/shards");
     }

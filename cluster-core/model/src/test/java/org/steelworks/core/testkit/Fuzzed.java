@@ -16,11 +16,11 @@ public interface Fuzzed {
 
     /**
      * Runs the coverage-guided fuzzer. Each implementing test also has a quick variant that calls
-     * {@link WrongInputs#give}.
+     * {@link WrongInputs#run}.
      */
     @Test
     @Tag("long")
-    default void shouldStandUpToAFuzzer(@TempDir Path folder) throws Exception {
+    default void shouldSurviveFuzzing(@TempDir Path folder) throws Exception {
         Fuzzer.run(getClass(), folder);
     }
 }

@@ -20,10 +20,10 @@ import java.util.concurrent.TimeUnit;
  * continues after a finding.
  */
 public final class Fuzzer {
-    private static final int ORDINARY_INPUTS = 1_000;
-    private static final int PATIENCE_SECONDS = 300;
+    private static final int DEFAULT_INPUTS = 1_000;
+    private static final int GRACE_SECONDS = 300;
     private static final int SHOWN_CHARACTERS = 6_000;
-    private static final String GUIDES = "org.steelworks.**:com.esotericsoftware.kryo.**";
+    private static final String INSTRUMENTED_PACKAGES = "org.steelworks.**:com.esotericsoftware.kryo.**";
     private static final int MAX_FINDINGS = 50;
     private static final String FINDING = "== Java Exception";
     private static final String CORPUS = "corpus";
@@ -48,14 +48,14 @@ public final class Fuzzer {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            boolean ended = fuzzer.waitFor(seconds + PATIENCE_SECONDS, TimeUnit.SECONDS);
-            String said = Files.readString(log, ISO_8859_1);
+            boolean ended = fuzzer.waitFor(seconds + GRACE_SECONDS, TimeUnit.SECONDS);
+            String output = Files.readString(log, ISO_8859_1);
             List<String> done =
-                    said.lines().filter(line -> line.contains("\tDONE ")).toList();
-            if (!ended || fuzzer.exitValue() != 0 || done.isEmpty() || said.contains(FINDING)) {
-                int found = Math.max(said.indexOf(FINDING), said.indexOf("ERROR: libFuzzer"));
+                    output.lines().filter(line -> line.contains("\tDONE ")).toList();
+            if (!ended || fuzzer.exitValue() != 0 || done.isEmpty() || output.contains(FINDING)) {
+                int found = Math.max(output.indexOf(FINDING), output.indexOf("ERROR: libFuzzer"));
                 throw new AssertionError(
-                        said.substring(found >= 0 ? found : Math.max(0, said.length() - SHOWN_CHARACTERS)));
+                        output.substring(found >= 0 ? found : Math.max(0, output.length() - SHOWN_CHARACTERS)));
             }
             System.out.println(test.getSimpleName() + " " + done.get(0));
         } finally {
@@ -77,14 +77,14 @@ public final class Fuzzer {
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Jazzer.class.getName()));
         command.add("--target_class=" + Fuzzer.class.getName());
         command.add("--keep_going=" + MAX_FINDINGS);
-        command.addAll(List.of("--instrumentation_includes=" + GUIDES, "--custom_hook_includes=" + GUIDES));
+        command.addAll(List.of("--instrumentation_includes=" + INSTRUMENTED_PACKAGES, "--custom_hook_includes=" + INSTRUMENTED_PACKAGES));
         // Recipes contain user-supplied regular expressions by design.
         command.add("--disabled_hooks=com.code_intelligence.jazzer.sanitizers.RegexInjection");
         Path findings = Files.createDirectories(Path.of("target", "fuzz").toAbsolutePath());
         command.add("-artifact_prefix=" + findings.resolve(test.getSimpleName() + "-"));
         // libFuzzer treats seed 0 as unset.
         command.addAll(List.of("-seed=" + (Long.getLong("steel.seed", 0) + 1), "-max_len=65536", "-timeout=60"));
-        command.add(seconds > 0 ? "-max_total_time=" + seconds : "-runs=" + ORDINARY_INPUTS);
+        command.add(seconds > 0 ? "-max_total_time=" + seconds : "-runs=" + DEFAULT_INPUTS);
         command.add(CORPUS);
         return command;
     }

@@ -12,11 +12,11 @@ import java.util.Random;
  * and replaces binary or textual numbers with extreme values. The same seed gives the same inputs.
  */
 public final class Mutator {
-    private static final int LONGEST = 1 << 16;
+    private static final int MAX_BYTES = 1 << 16;
     private static final long[] NUMBERS = {
         0, 1, -1, 127, 128, 255, 65_535, Integer.MAX_VALUE, Integer.MIN_VALUE, 1L << 32, Long.MAX_VALUE, Long.MIN_VALUE
     };
-    private static final List<String> WRITTEN = List.of(
+    private static final List<String> TEXT_NUMBERS = List.of(
             "0",
             "-1",
             "2147483647",
@@ -43,21 +43,21 @@ public final class Mutator {
     public byte[] next() {
         byte[] bytes = sample().clone();
         for (int i = random.nextInt(4); i >= 0; i--) {
-            bytes = changed(bytes);
+            bytes = mutate(bytes);
         }
-        return bytes.length > LONGEST ? Arrays.copyOf(bytes, LONGEST) : bytes;
+        return bytes.length > MAX_BYTES ? Arrays.copyOf(bytes, MAX_BYTES) : bytes;
     }
 
     private byte[] sample() {
         return samples.get(random.nextInt(samples.size()));
     }
 
-    private byte[] changed(byte[] bytes) {
+    private byte[] mutate(byte[] bytes) {
         if (bytes.length == 0) {
             return new byte[] {(byte) random.nextInt()};
         }
         int from = random.nextInt(bytes.length);
-        int to = from + random.nextInt(Math.min(bytes.length - from, random.nextBoolean() ? 8 : LONGEST)) + 1;
+        int to = from + random.nextInt(Math.min(bytes.length - from, random.nextBoolean() ? 8 : MAX_BYTES)) + 1;
         byte[] part = Arrays.copyOfRange(bytes, from, to);
         return switch (random.nextInt(10)) {
             case 0, 1 -> spliced(bytes, from, from + 1, new byte[] {(byte) (bytes[from] ^ 1 << random.nextInt(8))});
@@ -67,20 +67,20 @@ public final class Mutator {
             case 5 -> spliced(bytes, from, from, repeated(part));
             case 6 -> spliced(bytes, from, to, partOf(sample()));
             case 7 -> spliced(bytes, from, Math.min(bytes.length, from + (random.nextBoolean() ? 4 : 8)), number());
-            default -> writtenNumber(bytes, from);
+            default -> replaceTextNumber(bytes, from);
         };
     }
 
-    private static byte[] spliced(byte[] bytes, int from, int to, byte[] between) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length + between.length);
+    private static byte[] spliced(byte[] bytes, int from, int to, byte[] replacement) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length + replacement.length);
         out.write(bytes, 0, from);
-        out.writeBytes(between);
+        out.writeBytes(replacement);
         out.write(bytes, to, bytes.length - to);
         return out.toByteArray();
     }
 
     private byte[] repeated(byte[] part) {
-        int times = Math.min(random.nextInt(8) == 0 ? 20_000 : 1 + random.nextInt(4), LONGEST / part.length + 1);
+        int times = Math.min(random.nextInt(8) == 0 ? 20_000 : 1 + random.nextInt(4), MAX_BYTES / part.length + 1);
         ByteArrayOutputStream out = new ByteArrayOutputStream(part.length * times);
         for (int i = 0; i < times; i++) {
             out.writeBytes(part);
@@ -106,7 +106,7 @@ public final class Mutator {
     }
 
     /** Replaces the next run of digits with an extreme number. */
-    private byte[] writtenNumber(byte[] bytes, int from) {
+    private byte[] replaceTextNumber(byte[] bytes, int from) {
         int start = from;
         while (start < bytes.length && !isDigit(bytes[start])) {
             start++;
@@ -116,7 +116,7 @@ public final class Mutator {
             end++;
         }
         return spliced(
-                bytes, start, end, WRITTEN.get(random.nextInt(WRITTEN.size())).getBytes(ISO_8859_1));
+                bytes, start, end, TEXT_NUMBERS.get(random.nextInt(TEXT_NUMBERS.size())).getBytes(ISO_8859_1));
     }
 
     private static boolean isDigit(byte b) {

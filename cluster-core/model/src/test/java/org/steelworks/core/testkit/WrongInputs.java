@@ -19,15 +19,15 @@ import java.util.concurrent.TimeoutException;
  * multiplies the number of inputs by N.
  */
 public final class WrongInputs {
-    private static final long MOST_NANOS = 2_000_000_000L;
+    private static final long MAX_CPU_NANOS = 2_000_000_000L;
     private static final int HANGS_AFTER_SECONDS = 60;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private final List<byte[]> samples;
-    private final Class<? extends Exception> refusal;
-    private final long mostMemory;
+    private final Class<? extends Exception> expectedException;
+    private final long maxMemory;
     private final Reader reader;
-    private volatile byte[] present = {};
+    private volatile byte[] currentInput = {};
 
     /** A reader of bytes, called by one thread. */
     @FunctionalInterface
@@ -37,13 +37,13 @@ public final class WrongInputs {
 
     /**
      * @param samples valid inputs, produced by the project's own writers
-     * @param refusal the only exception type that the reader may throw, or null for none
-     * @param mostMemory the maximum total bytes allocated while reading one input
+     * @param expectedException the only exception type that the reader may throw, or null for none
+     * @param maxMemory the maximum total bytes allocated while reading one input
      */
-    public WrongInputs(List<byte[]> samples, Class<? extends Exception> refusal, long mostMemory, Reader reader) {
+    public WrongInputs(List<byte[]> samples, Class<? extends Exception> expectedException, long maxMemory, Reader reader) {
         this.samples = samples;
-        this.refusal = refusal;
-        this.mostMemory = mostMemory;
+        this.expectedException = expectedException;
+        this.maxMemory = maxMemory;
         this.reader = reader;
     }
 
@@ -54,39 +54,39 @@ public final class WrongInputs {
     /**
      * Runs the reader on mutated inputs, and fails with the first one that it mishandles.
      *
-     * @param ordinary the number of inputs before scaling by {@code steel.inputs}
+     * @param baseCount the number of inputs before scaling by {@code steel.inputs}
      */
-    public void give(int ordinary, Random random) throws InterruptedException {
+    public void run(int baseCount, Random random) throws InterruptedException {
         Mutator mutator = new Mutator(samples, random);
-        long count = (long) ordinary * Integer.getInteger("steel.inputs", 1);
-        FutureTask<Void> all = new FutureTask<>(() -> {
+        long count = (long) baseCount * Integer.getInteger("steel.inputs", 1);
+        FutureTask<Void> task = new FutureTask<>(() -> {
             for (byte[] sample : samples) {
                 reader.read(sample);
             }
             for (long i = 0; i < count; i++) {
-                present = mutator.next();
-                check(present);
+                currentInput = mutator.next();
+                check(currentInput);
             }
             return null;
         });
         // Use a daemon thread, because a hung reader cannot be stopped.
-        Thread thread = new Thread(all, "wrong-inputs");
+        Thread thread = new Thread(task, "wrong-inputs");
         thread.setDaemon(true);
         thread.start();
-        await(all, thread);
+        await(task, thread);
     }
 
-    private void await(FutureTask<Void> all, Thread thread) throws InterruptedException {
+    private void await(FutureTask<Void> task, Thread thread) throws InterruptedException {
         while (true) {
-            byte[] before = present;
+            byte[] before = currentInput;
             try {
-                all.get(HANGS_AFTER_SECONDS, TimeUnit.SECONDS);
+                task.get(HANGS_AFTER_SECONDS, TimeUnit.SECONDS);
                 return;
             } catch (ExecutionException e) {
                 throw new AssertionError(e.getCause().getMessage(), e.getCause());
             } catch (TimeoutException e) {
-                if (present == before) {
-                    AssertionError hang = new AssertionError(shown(before) + " is still being read");
+                if (currentInput == before) {
+                    AssertionError hang = new AssertionError(describe(before) + " is still being read");
                     hang.setStackTrace(thread.getStackTrace());
                     throw hang;
                 }
@@ -99,7 +99,7 @@ public final class WrongInputs {
         // Retry once, because the first input on a code path pays for class loading.
         if (read(input).isPresent()) {
             read(input).ifPresent(cost -> {
-                throw new AssertionError(shown(input) + " took " + cost);
+                throw new AssertionError(describe(input) + " took " + cost);
             });
         }
     }
@@ -111,21 +111,21 @@ public final class WrongInputs {
         try {
             reader.read(input);
         } catch (Throwable failure) {
-            if (refusal == null || !refusal.isInstance(failure)) {
-                throw new AssertionError(shown(input) + " is neither read nor refused", failure);
+            if (expectedException == null || !expectedException.isInstance(failure)) {
+                throw new AssertionError(describe(input) + " is neither read nor refused", failure);
             }
             if (failure.getMessage() == null || failure.getMessage().isBlank()) {
-                throw new AssertionError(shown(input) + " is refused without a reason", failure);
+                throw new AssertionError(describe(input) + " is refused without a reason", failure);
             }
         }
         time = THREADS.getCurrentThreadCpuTime() - time;
         memory = THREADS.getCurrentThreadAllocatedBytes() - memory;
-        return time > MOST_NANOS || memory > mostMemory
+        return time > MAX_CPU_NANOS || memory > maxMemory
                 ? Optional.of(time / 1_000_000 + " ms and " + memory + " bytes")
                 : Optional.empty();
     }
 
-    private static String shown(byte[] input) {
+    private static String describe(byte[] input) {
         String text = new String(input, ISO_8859_1).replaceAll("[^\\x20-\\x7e\\n]", "?");
         return "input of " + input.length + " bytes, " + Base64.getEncoder().encodeToString(input) + "\n"
                 + text.substring(0, Math.min(text.length(), 2000)) + "\n";

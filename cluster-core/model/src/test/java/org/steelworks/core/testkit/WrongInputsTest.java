@@ -33,20 +33,20 @@ class WrongInputsTest {
     }
 
     @Test
-    void shouldFindByFuzzingWhatHidesBehindAWord(@TempDir Path folder) {
+    void shouldFindAKeywordTriggeredBugByFuzzing(@TempDir Path folder) {
         assertThatThrownBy(() -> Fuzzer.run(Hidden.class, folder))
                 .hasMessageContaining("is neither read nor refused")
                 .hasMessageContaining("behind a word");
     }
 
     @Test
-    void shouldGiveTheSameManyInputsForASeed() {
-        Mutator one = new Mutator(List.of(SAMPLE), new Random(4));
-        Mutator other = new Mutator(List.of(SAMPLE), new Random(4));
+    void shouldGenerateVariedReproducibleInputs() {
+        Mutator first = new Mutator(List.of(SAMPLE), new Random(4));
+        Mutator second = new Mutator(List.of(SAMPLE), new Random(4));
         Set<String> different = new HashSet<>();
         for (int i = 0; i < 1000; i++) {
-            byte[] input = one.next();
-            assertThat(other.next()).isEqualTo(input);
+            byte[] input = first.next();
+            assertThat(second.next()).isEqualTo(input);
             assertThat(input.length).isLessThanOrEqualTo(1 << 16);
             different.add(new String(input, ISO_8859_1));
         }
@@ -54,18 +54,18 @@ class WrongInputsTest {
     }
 
     @Test
-    void shouldTellWhatAReaderIsNotUpTo() throws InterruptedException {
-        inputs(refusing(new IllegalStateException("not 20 bytes"))).give(100, new Random(1));
+    void shouldReportHowAReaderFails() throws InterruptedException {
+        inputs(refusing(new IllegalStateException("not 20 bytes"))).run(100, new Random(1));
 
-        assertThatThrownBy(() -> inputs(refusing(new NullPointerException("x"))).give(100, new Random(1)))
+        assertThatThrownBy(() -> inputs(refusing(new NullPointerException("x"))).run(100, new Random(1)))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("is neither read nor refused");
-        assertThatThrownBy(() -> inputs(refusing(new IllegalStateException())).give(100, new Random(1)))
+        assertThatThrownBy(() -> inputs(refusing(new IllegalStateException())).run(100, new Random(1)))
                 .hasMessageContaining("is refused without a reason");
         assertThatThrownBy(() -> inputs(input -> assertThat(
                                         new Random(input.length).ints(1 << 19).toArray())
                                 .isNotEmpty())
-                        .give(1, new Random(1)))
+                        .run(1, new Random(1)))
                 .hasMessageContaining(" took ");
     }
 

@@ -13,39 +13,39 @@ import org.steelworks.core.protocol.StepNotice;
  */
 final class Complaints {
     /** How long complaints about a step are collected before a member is blamed. */
-    static final long COMPLAINT_NS = 300_000_000L;
+    static final long COLLECTION_NS = 300_000_000L;
 
-    private final Map<Integer, BlameRule.Complaint> heard = new TreeMap<>();
+    private final Map<Integer, BlameRule.Complaint> received = new TreeMap<>();
     private List<BlameRule.Complaint> lastRound = List.of();
     private long step = -1;
     private long sinceNs;
     private int rounds;
 
     /** @param member the index of the complaining member */
-    void heard(int member, StepNotice.Overdue overdue, long nowNs) {
-        if (heard.isEmpty()) {
+    void received(int member, StepNotice.Overdue overdue, long nowNs) {
+        if (received.isEmpty()) {
             sinceNs = nowNs;
             if (step != overdue.step()) {
                 rounds = 0;
             }
             step = overdue.step();
         }
-        heard.put(member, new BlameRule.Complaint(member, overdue.missing()));
+        received.put(member, new BlameRule.Complaint(member, overdue.missing()));
     }
 
     /** Whether the collection period has expired. */
     boolean due(long nowNs) {
-        return !heard.isEmpty() && nowNs - sinceNs >= COMPLAINT_NS;
+        return !received.isEmpty() && nowNs - sinceNs >= COLLECTION_NS;
     }
 
     /** Returns the member that all others report missing. */
     Optional<Integer> silent(int members) {
-        return BlameRule.missedByAll(members, heard.values());
+        return BlameRule.missedByAll(members, received.values());
     }
 
     /** Ends the round when its complaints cause the generation to be abandoned. */
     void endRound() {
-        lastRound = List.copyOf(heard.values());
+        lastRound = List.copyOf(received.values());
         rounds++;
     }
 
@@ -56,7 +56,7 @@ final class Complaints {
 
     /** Discards the current complaints when the generation changes. */
     void clear() {
-        heard.clear();
+        received.clear();
     }
 
     /** Resolves complaints about the decided step or an earlier one. */
@@ -65,12 +65,12 @@ final class Complaints {
             rounds = 0;
         }
         if (decided >= step) {
-            heard.clear();
+            received.clear();
         }
     }
 
     /** Extends the collection period by the length of a pause of this process. */
-    void heldUp(long ns) {
+    void paused(long ns) {
         sinceNs += ns;
     }
 

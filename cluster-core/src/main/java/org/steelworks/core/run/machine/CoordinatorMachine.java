@@ -48,7 +48,7 @@ public final class CoordinatorMachine {
     private static final long RESEND_NS = 200_000_000L;
 
     /** The run fails after this many worker crashes with no step in between. */
-    private static final int CRASH_TRIES = 3;
+    private static final int MAX_CONSECUTIVE_CRASHES = 3;
     /**
      * A gap this long between ticks means that this process was paused, so it does not count towards any worker's
      * timeout.
@@ -79,7 +79,7 @@ public final class CoordinatorMachine {
 
     private long phaseStartNs;
     private long lastSendNs;
-    private long tickedNs = -1;
+    private long lastTickNs = -1;
 
     /**
      * @param recorded the last step in the ledger. Replayed steps are compared with the ledger, not rewritten
@@ -152,17 +152,17 @@ public final class CoordinatorMachine {
      * Handles a durable data change. It takes effect with the next generation, which is formed now if the run is
      * training.
      */
-    public void onDataWaits(long nowNs) {
+    public void onDataChanged(long nowNs) {
         data.changed();
         if (phase == Phase.RUNNING) {
-            change(ReasonCode.DATA_CHANGED.of(), nowNs);
+            changeGeneration(ReasonCode.DATA_CHANGED.of(), nowNs);
         }
     }
 
     /** Handles a move of the feed to another node. Members receive its address with the next generation. */
-    public void onFeedMoved(Reason why, long nowNs) {
+    public void onFeedMoved(Reason reason, long nowNs) {
         if (phase == Phase.RUNNING || phase == Phase.FORMING) {
-            change(why, nowNs);
+            changeGeneration(reason, nowNs);
         } else if (phase == Phase.WAITING) {
             data.feedMoved(true);
         }
@@ -174,7 +174,7 @@ public final class CoordinatorMachine {
      */
     public void onChapter(long step) {
         if (workers.doubt() != null) {
-            workers.letStateGo();
+            workers.discardState();
         }
         if (phase != Phase.WAITING || !workers.isEmpty()) {
             throw new IllegalStateException(
@@ -206,7 +206,7 @@ public final class CoordinatorMachine {
             leaveWaiting(nowNs);
         } else if (phase == Phase.STOPPING) {
             workers.askToStop(member);
-        } else if (phase == Phase.RUNNING && workers.wantsMore()) {
+        } else if (phase == Phase.RUNNING && workers.canGrow()) {
             joiner = member;
         }
     }
@@ -220,24 +220,24 @@ public final class CoordinatorMachine {
             watch.start(nowNs);
             watch.onAllReady();
             enter(Phase.RUNNING, nowNs);
-            takeover.whyOutdated().ifPresent(why -> change(why, nowNs));
+            takeover.outdatedReason().ifPresent(reason -> changeGeneration(reason, nowNs));
         } else if (workers.areEnough() && takeover.hasWaitedEnough(nowNs - phaseStartNs)) {
             workers.clearResidents();
-            change(planner.reason(), nowNs);
+            changeGeneration(planner.reason(), nowNs);
         }
     }
 
     /** Handles a worker process that exited without crashing, for example because it was killed. */
-    public void onExited(Member member, Reason why, long nowNs) {
+    public void onExited(Member member, Reason reason, long nowNs) {
         workers.missing().resolve(member);
-        leftRun(member, why, nowNs);
+        onWorkerLost(member, reason, nowNs);
     }
 
     /** Handles an unreachable worker. Its process may still be alive and may register again with its state. */
-    public void onMissing(Member member, Reason why, long nowNs) {
+    public void onMissing(Member member, Reason reason, long nowNs) {
         if (workers.contains(member)) {
             workers.missing().add(member);
-            leftRun(member, why, nowNs);
+            onWorkerLost(member, reason, nowNs);
         }
     }
 
@@ -250,17 +250,17 @@ public final class CoordinatorMachine {
     }
 
     /** A worker's process has crashed. Several crashes with no step between them, on any workers, fail the run. */
-    public void onCrashed(Member member, Reason why, long nowNs) {
-        boolean concerned = workers.contains(member) && phase != Phase.WAITING && phase != Phase.ENDED;
-        int crashes = concerned ? watch.crashed() : 0;
-        onExited(member, why, nowNs);
-        if (crashes >= CRASH_TRIES) {
-            onFailure(ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, accepted()) + 1, member.worker(), why), nowNs);
+    public void onCrashed(Member member, Reason reason, long nowNs) {
+        boolean countsAsCrash = workers.contains(member) && phase != Phase.WAITING && phase != Phase.ENDED;
+        int crashes = countsAsCrash ? watch.crashed() : 0;
+        onExited(member, reason, nowNs);
+        if (crashes >= MAX_CONSECUTIVE_CRASHES) {
+            onFailure(ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, accepted()) + 1, member.worker(), reason), nowNs);
         }
     }
 
-    private void leftRun(Member member, Reason why, long nowNs) {
-        if (!workers.lose(member, why)) {
+    private void onWorkerLost(Member member, Reason reason, long nowNs) {
+        if (!workers.lose(member, reason)) {
             return;
         }
         boolean affected =
@@ -271,10 +271,10 @@ public final class CoordinatorMachine {
                     case WAITING, STOPPING, ENDED -> false;
                 };
         if (phase == Phase.STOPPING) {
-            closeStopping(nowNs);
+            tryFinishStopping(nowNs);
         } else if (affected) {
             watch.faultAt(nowNs);
-            change(ReasonCode.WORKER_LOST.of(member.worker(), why), nowNs);
+            changeGeneration(ReasonCode.WORKER_LOST.of(member.worker(), reason), nowNs);
         }
     }
 
@@ -282,15 +282,15 @@ public final class CoordinatorMachine {
      * Handles a registered worker that is being drained or is surplus. It is released at once if other workers hold all
      * state, otherwise after a checkpoint.
      */
-    public void onLeaving(Member member, Reason why, long nowNs) {
-        workers.drain(member, why);
+    public void onLeaving(Member member, Reason reason, long nowNs) {
+        workers.drain(member, reason);
         if (intent.isEnding()) {
             return;
         }
-        boolean seated = plan() != null && (generations.includes(member) || generations.pendingIncludes(member));
-        if (!seated || phase == Phase.WAITING || phase == Phase.FINDING_BASE || workers.othersHoldAll()) {
+        boolean isMember = plan() != null && (generations.includes(member) || generations.pendingIncludes(member));
+        if (!isMember || phase == Phase.WAITING || phase == Phase.FINDING_BASE || workers.othersHoldAll()) {
             workers.releaseDrained(member);
-            onExited(member, why, nowNs);
+            onExited(member, reason, nowNs);
         } else {
             endWith(ReasonCode.DRAIN_SAVE.of(), nowNs);
         }
@@ -309,19 +309,19 @@ public final class CoordinatorMachine {
     }
 
     /** The run cannot continue, but its state is good: it saves the last decided step if it can, and then fails. */
-    public void onFailure(Reason why, long nowNs) {
+    public void onFailure(Reason reason, long nowNs) {
         if (phase == Phase.ENDED || intent.isFailing()) {
             return;
         }
-        intent.fail(why, nowNs);
-        endWith(ReasonCode.RUN_FAILS.of(why), nowNs);
+        intent.fail(reason, nowNs);
+        endWith(ReasonCode.RUN_FAILS.of(reason), nowNs);
     }
 
-    private void endWith(Reason why, long nowNs) {
+    private void endWith(Reason reason, long nowNs) {
         if (phase == Phase.ENDED) {
             return;
         }
-        intent.end(why);
+        intent.end(reason);
         switch (phase) {
             // No worker has state newer than the newest checkpoint.
             case WAITING, FINDING_BASE -> {
@@ -329,7 +329,7 @@ public final class CoordinatorMachine {
                     end(history.published(), false);
                 }
             }
-            case FORMING, JOURNALING, RUNNING -> change(why, nowNs);
+            case FORMING, JOURNALING, RUNNING -> changeGeneration(reason, nowNs);
             // STOPPING checks the intent once all reports have arrived. ENDING only has the checkpoint left to write.
             case STOPPING, ENDING, ENDED -> {}
         }
@@ -340,13 +340,13 @@ public final class CoordinatorMachine {
      * applies.
      */
     public Reason trouble() {
-        return workers.awaitsHolders() ? workers.holderWait() : intent.saveTrouble();
+        return workers.awaitsHolders() ? workers.holderWaitReason() : intent.saveTrouble();
     }
 
     // ---- changing the generation
 
-    private void change(Reason why, long nowNs) {
-        planner.because(why);
+    private void changeGeneration(Reason reason, long nowNs) {
+        planner.setReason(reason);
         someoneLate = false;
         joiner = null;
         workers.awaitHolders(false);
@@ -354,7 +354,7 @@ public final class CoordinatorMachine {
         watch.onGenerationEnds();
         generations.dropPending();
         if (workers.isEmpty()) {
-            notices.at(Type.WAITING, accepted(), ReasonCode.NO_WORKER_LEFT.of(why));
+            notices.at(Type.WAITING, accepted(), ReasonCode.NO_WORKER_LEFT.of(reason));
             enter(Phase.WAITING, nowNs);
             if (intent.isEnding()) {
                 end(history.published(), false);
@@ -362,12 +362,12 @@ public final class CoordinatorMachine {
             return;
         }
         enter(Phase.STOPPING, nowNs);
-        notices.at(Type.STOPPING, accepted(), why);
+        notices.at(Type.STOPPING, accepted(), reason);
         workers.all().forEach(workers::askToStop);
     }
 
-    private void changeForLateness(Reason why, long nowNs) {
-        change(why, nowNs);
+    private void changeForLateness(Reason reason, long nowNs) {
+        changeGeneration(reason, nowNs);
         someoneLate = true;
     }
 
@@ -375,32 +375,32 @@ public final class CoordinatorMachine {
      * Whether members are being stopped for a reason other than a timeout. In that case, unopened links may simply be
      * slow to open.
      */
-    public boolean stopsInTime() {
+    public boolean isStoppingWithoutTimeout() {
         return phase == Phase.STOPPING && !someoneLate;
     }
 
     /** A worker's answer to Stop. */
-    public void onStopReport(Member member, long stopped, StopReport report, long nowNs) {
-        watch.heard(member);
-        if (phase == Phase.STOPPING && stopped == number() && round.isAsked(member)) {
-            workers.onStopped(member, report, data.place());
-            closeStopping(nowNs);
+    public void onStopReport(Member member, long stoppedGeneration, StopReport report, long nowNs) {
+        watch.markAlive(member);
+        if (phase == Phase.STOPPING && stoppedGeneration == number() && round.isAsked(member)) {
+            workers.onStopped(member, report, data.position());
+            tryFinishStopping(nowNs);
         }
     }
 
-    private void closeStopping(long nowNs) {
+    private void tryFinishStopping(long nowNs) {
         if (workers.isEmpty()) {
-            change(planner.reason(), nowNs);
+            changeGeneration(planner.reason(), nowNs);
         } else if (round.isComplete()) {
-            choose(nowNs);
+            chooseStart(nowNs);
         }
     }
 
     /** All workers have stopped: decides where the next generation starts. */
-    private void choose(long nowNs) {
-        planner.explain(watch.blame(round));
+    private void chooseStart(long nowNs) {
+        planner.addReasonDetail(watch.blame(round));
         if (round.isEmpty()) {
-            change(planner.reason(), nowNs);
+            changeGeneration(planner.reason(), nowNs);
             return;
         }
         GenerationPlanner.Start start = planner.choose(round);
@@ -408,12 +408,12 @@ public final class CoordinatorMachine {
             enter(Phase.JOURNALING, nowNs);
             planner.form(from);
         } else if (start instanceof GenerationPlanner.FromCheckpoint from) {
-            planner.explain(from.why());
+            planner.addReasonDetail(from.why());
             enter(Phase.FINDING_BASE, nowNs);
             port.findBase();
         } else if (start instanceof GenerationPlanner.AwaitHolders) {
             workers.awaitHolders(true);
-            notices.at(Type.WAITING, accepted(), workers.holderWait());
+            notices.at(Type.WAITING, accepted(), workers.holderWaitReason());
             enter(Phase.WAITING, nowNs);
         } else {
             end(history.published(), false);
@@ -421,12 +421,12 @@ public final class CoordinatorMachine {
     }
 
     /** Receives the result of the search for a base: the newest valid checkpoint, or the initial weights. */
-    public void onBaseFound(Base base, Reason why, long nowNs) {
+    public void onBaseFound(Base base, Reason reason, long nowNs) {
         if (phase != Phase.FINDING_BASE) {
             return;
         }
         enter(Phase.JOURNALING, nowNs);
-        planner.form(base, why);
+        planner.form(base, reason);
     }
 
     /** Sends out the pending plan once it is durable. */
@@ -434,12 +434,12 @@ public final class CoordinatorMachine {
         if (!generations.onJournaled(generation) || phase != Phase.JOURNALING) {
             return;
         }
-        Reason why = generations.commit();
+        Reason reason = generations.commit();
         last.begin();
         enter(Phase.FORMING, nowNs);
         saves.enter(plan());
-        notices.at(Type.GENERATION, plan().base().step(), why);
-        watch.onGeneration(why, nowNs);
+        notices.at(Type.GENERATION, plan().base().step(), reason);
+        watch.onGeneration(reason, nowNs);
         generations.sendPlan(port);
     }
 
@@ -461,9 +461,9 @@ public final class CoordinatorMachine {
         } else if (notice instanceof StepNotice.Finished end) {
             onFinished(member, end, nowNs);
         } else if (notice instanceof StepNotice.Overdue overdue && phase == Phase.RUNNING) {
-            watch.onOverdue(member, overdue, nowNs).ifPresent(why -> changeForLateness(why, nowNs));
-        } else if (notice instanceof StepNotice.NonFinite said) {
-            onNonFinite(said, nowNs);
+            watch.onOverdue(member, overdue, nowNs).ifPresent(reason -> changeForLateness(reason, nowNs));
+        } else if (notice instanceof StepNotice.NonFinite nonFinite) {
+            onNonFinite(nonFinite, nowNs);
         } else if (notice instanceof StepNotice.Differs differs) {
             onDiffers(member, differs, nowNs);
         } else if (notice instanceof StepNotice.Settled) {
@@ -481,10 +481,10 @@ public final class CoordinatorMachine {
             notices.at(Type.READY, plan().base().step(), ReasonCode.ALL_READY.of());
             if (last.isFinishedBy(generations.size()) || intent.isEnding()) {
                 tryEnd(nowNs);
-            } else if (workers.wantsMore()) {
-                change(ReasonCode.LATE_WORKER_JOINS.of(), nowNs);
-            } else if (data.waits()) {
-                change(ReasonCode.DATA_CHANGED.of(), nowNs);
+            } else if (workers.canGrow()) {
+                changeGeneration(ReasonCode.LATE_WORKER_JOINS.of(), nowNs);
+            } else if (data.hasPending()) {
+                changeGeneration(ReasonCode.DATA_CHANGED.of(), nowNs);
             }
         }
     }
@@ -495,7 +495,7 @@ public final class CoordinatorMachine {
      */
     private void onSettled(Member member, long nowNs) {
         if (workers.settled(member) && phase == Phase.RUNNING && !last.hasBegun()) {
-            change(ReasonCode.STATE_COPIED.of(), nowNs);
+            changeGeneration(ReasonCode.STATE_COPIED.of(), nowNs);
         }
     }
 
@@ -503,13 +503,13 @@ public final class CoordinatorMachine {
         watch.onStable(stable.decided(), nowNs);
         recorder.record(history.accept(stable.steps()));
         if (!stable.steps().isEmpty() && stable.steps().get(0).step() > accepted() + 1 && phase == Phase.RUNNING) {
-            change(history.lost(stable.steps().get(0).step() - 1), nowNs);
+            changeGeneration(history.lostRecordsReason(stable.steps().get(0).step() - 1), nowNs);
             return;
         }
         if (stable.decided() > watch.decided()) {
             watch.stepsDecided(stable.decided(), nowNs);
-            if (joiner != null && phase == Phase.RUNNING && workers.wantsMore()) {
-                change(ReasonCode.WORKER_JOINS.of(joiner.worker()), nowNs);
+            if (joiner != null && phase == Phase.RUNNING && workers.canGrow()) {
+                changeGeneration(ReasonCode.WORKER_JOINS.of(joiner.worker()), nowNs);
             }
         }
     }
@@ -530,7 +530,7 @@ public final class CoordinatorMachine {
         }
         watch.recovered(end.step(), nowNs);
         if (!recorder.recordLast(plan())) {
-            change(history.lost(end.step()), nowNs);
+            changeGeneration(history.lostRecordsReason(end.step()), nowNs);
             return;
         }
         if (phase == Phase.RUNNING) {
@@ -549,7 +549,7 @@ public final class CoordinatorMachine {
             enter(Phase.ENDED, nowNs);
             end(step, completed);
         } else {
-            change(ReasonCode.TRAINING_RESUMES.of(step), nowNs);
+            changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), nowNs);
         }
     }
 
@@ -560,7 +560,7 @@ public final class CoordinatorMachine {
             // drained workers waited for this checkpoint: the run continues without them
             intent.resume();
             workers.releaseAllDrained();
-            change(ReasonCode.TRAINING_RESUMES.of(step), Math.max(tickedNs, phaseStartNs));
+            changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), Math.max(lastTickNs, phaseStartNs));
         } else {
             close(Type.ENDED, step, completed ? ReasonCode.COMPLETED.of() : intent.reason());
             port.ended(step, completed);
@@ -568,34 +568,34 @@ public final class CoordinatorMachine {
     }
 
     /** Fails the run without another checkpoint, because its state is absent, suspect or already saved. */
-    private void fail(Reason why) {
-        close(Type.FAILED, accepted(), why);
-        port.failed(why);
+    private void fail(Reason reason) {
+        close(Type.FAILED, accepted(), reason);
+        port.failed(reason);
     }
 
-    private void close(Type type, long step, Reason why) {
+    private void close(Type type, long step, Reason reason) {
         enter(Phase.ENDED, phaseStartNs);
-        notices.at(type, step, why);
-        workers.releaseAll(why);
+        notices.at(type, step, reason);
+        workers.releaseAll(reason);
     }
 
-    private void onNonFinite(StepNotice.NonFinite said, long nowNs) {
-        Reason what = ReasonCode.NON_FINITE.of(said.step(), said.what());
-        notices.at(Type.NON_FINITE, said.step(), what);
-        switch (planner.nonFinite().tried(said)) {
+    private void onNonFinite(StepNotice.NonFinite notice, long nowNs) {
+        Reason description = ReasonCode.NON_FINITE.of(notice.step(), notice.what());
+        notices.at(Type.NON_FINITE, notice.step(), description);
+        switch (planner.nonFinite().recordAttempt(notice)) {
             case ALIKE -> {
                 if (settings.skipNonFinite()) {
-                    planner.skip(said.step());
-                    change(ReasonCode.NON_FINITE_SKIPPED.of(what), nowNs);
+                    planner.skip(notice.step());
+                    changeGeneration(ReasonCode.NON_FINITE_SKIPPED.of(description), nowNs);
                 } else {
-                    onFailure(ReasonCode.NON_FINITE_STOPS.of(what), nowNs);
+                    onFailure(ReasonCode.NON_FINITE_STOPS.of(description), nowNs);
                 }
             }
             case NEVER_ALIKE ->
-                fail(ReasonCode.NON_FINITE_VARIES.of(what, planner.nonFinite().tries()));
+                fail(ReasonCode.NON_FINITE_VARIES.of(description, planner.nonFinite().attempts()));
             case OPEN -> {
                 planner.rotate();
-                change(ReasonCode.NON_FINITE_RETRIED.of(what), nowNs);
+                changeGeneration(ReasonCode.NON_FINITE_RETRIED.of(description), nowNs);
             }
         }
     }
@@ -603,11 +603,11 @@ public final class CoordinatorMachine {
     /**
      * Handles diverged replicas. It is unknown which is wrong, so the run rolls back to a step at which all matched.
      */
-    private void onDiffers(Member member, StepNotice.Differs said, long nowNs) {
-        if (generations.size() <= said.primary()) {
+    private void onDiffers(Member member, StepNotice.Differs notice, long nowNs) {
+        if (generations.size() <= notice.primary()) {
             return;
         }
-        planner.because(workers.distrust(member, said));
+        planner.setReason(workers.distrust(member, notice));
         generations.dropPending();
         enter(Phase.WAITING, nowNs);
     }
@@ -627,8 +627,8 @@ public final class CoordinatorMachine {
 
     /** Resends unanswered messages and expels silent workers. Call every few tens of milliseconds. */
     public void onTick(long nowNs) {
-        long elapsedNs = tickedNs < 0 ? 0 : nowNs - tickedNs;
-        tickedNs = nowNs;
+        long elapsedNs = lastTickNs < 0 ? 0 : nowNs - lastTickNs;
+        lastTickNs = nowNs;
         if (elapsedNs >= PAUSE_NS) {
             phaseStartNs += elapsedNs;
             watch.paused(elapsedNs);
@@ -637,7 +637,7 @@ public final class CoordinatorMachine {
             workers.elapsed(elapsedNs);
         }
         if (intent.isFailing() && phase != Phase.ENDED && intent.givesUpSaving(workers.isAnyWorking(), nowNs)) {
-            fail(intent.failure().and(saves.trouble()));
+            fail(intent.failure().and(saves.failureReason()));
         }
         switch (phase) {
             case WAITING -> leaveWaiting(nowNs);
@@ -654,12 +654,12 @@ public final class CoordinatorMachine {
         }
         if (nowNs - phaseStartNs >= STOP_ANSWER_NS && workers.expelSilent(nowNs - phaseStartNs)) {
             watch.dropBlame();
-            closeStopping(nowNs);
+            tryFinishStopping(nowNs);
         }
     }
 
     private void tickForming(long nowNs) {
-        if (replacesDeadOrHung(nowNs)) {
+        if (replaceDeadOrHung(nowNs)) {
             return;
         }
         Optional<Reason> late = watch.checkForming();
@@ -673,20 +673,20 @@ public final class CoordinatorMachine {
         }
     }
 
-    private boolean replacesDeadOrHung(long nowNs) {
+    private boolean replaceDeadOrHung(long nowNs) {
         Optional<Reason> lost = watch.expelDeadOrHung(nowNs);
-        lost.ifPresent(why -> change(why, nowNs));
+        lost.ifPresent(reason -> changeGeneration(reason, nowNs));
         return lost.isPresent();
     }
 
     private void tickRunning(long nowNs) {
         boolean finished = last.isFinishedBy(generations.size());
         if (saves.isRetryDue(nowNs) && (!last.hasBegun() || (finished && history.published() < plan().lastStep()))) {
-            change(ReasonCode.SAVE_RETRIED.of(), nowNs);
+            changeGeneration(ReasonCode.SAVE_RETRIED.of(), nowNs);
             return;
         }
         // Once storage has all parts of the last checkpoint, the run no longer needs its workers.
-        if (!(finished && saves.isPublishing()) && replacesDeadOrHung(nowNs)) {
+        if (!(finished && saves.isPublishing()) && replaceDeadOrHung(nowNs)) {
             return;
         }
         Optional<Reason> late = watch.checkStep(finished, nowNs);

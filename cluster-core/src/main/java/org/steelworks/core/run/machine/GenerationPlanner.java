@@ -85,11 +85,11 @@ final class GenerationPlanner {
         return reason;
     }
 
-    void because(Reason why) {
-        reason = why;
+    void setReason(Reason newReason) {
+        reason = newReason;
     }
 
-    void explain(Reason detail) {
+    void addReasonDetail(Reason detail) {
         reason = reason.with(detail);
     }
 
@@ -102,14 +102,14 @@ final class GenerationPlanner {
      * reports.
      */
     Start choose(StopRound round) {
-        chosen = round.seated(
-                workers.seats(),
+        chosen = round.selectMembers(
+                workers.maxMembers(),
                 generations.plan() == null ? null : generations.plan().generation());
-        List<StopReport> answers = round.answers(chosen);
-        Decision known = generations.plan() == null ? null : generations.plan().decision();
+        List<StopReport> reports = round.answers(chosen);
+        Decision knownDecision = generations.plan() == null ? null : generations.plan().decision();
         RecoveryPlan recovery = RecoveryPlan.of(
-                answers,
-                known,
+                reports,
+                knownDecision,
                 generations.plan() == null ? 0 : generations.plan().decidedIn(),
                 settings.bucketElements().length);
         if (intent.isEnding() && recovery.step() <= history.published()) {
@@ -123,16 +123,16 @@ final class GenerationPlanner {
         // workers that return after a long absence may have state that is older than the newest checkpoint
         boolean outdated = recovery.step() >= 0
                 && recovery.step() < history.accepted()
-                && answers.stream()
-                        .noneMatch(said ->
-                                said.decided() == recovery.step() && said.enteredIn() >= generations.journalled());
+                && reports.stream()
+                        .noneMatch(report ->
+                                report.decided() == recovery.step() && report.enteredIn() >= generations.journalled());
         if (recovery.step() < 0 || outdated) {
             return new FromCheckpoint(outdated ? ReasonCode.STEP_LOST.of(history.accepted()) : recovery.reason());
         }
-        recorder.record(history.accept(answers, recovery.step()));
-        boolean unknown = recovery.decision() == null && !history.knows(recovery.step());
+        recorder.record(history.accept(reports, recovery.step()));
+        boolean unknown = recovery.decision() == null && !history.contains(recovery.step());
         if (unknown || history.accepted() < recovery.step() - 1) {
-            return new FromCheckpoint(history.lost(unknown ? recovery.step() : recovery.step() - 1));
+            return new FromCheckpoint(history.lostRecordsReason(unknown ? recovery.step() : recovery.step() - 1));
         }
         return new FromMembers(intent.isEnding() ? withState(recovery) : recovery);
     }
@@ -140,11 +140,11 @@ final class GenerationPlanner {
     /** Restricts a save-only generation to the members that have state. The others would have to copy it first. */
     private RecoveryPlan withState(RecoveryPlan recovery) {
         List<Member> members = new ArrayList<>();
-        List<BitSet> has = new ArrayList<>();
+        List<BitSet> heldBuckets = new ArrayList<>();
         for (int i = 0; i < chosen.size(); i++) {
             if (!recovery.has().get(i).isEmpty()) {
                 members.add(chosen.get(i));
-                has.add(recovery.has().get(i));
+                heldBuckets.add(recovery.has().get(i));
             }
         }
         chosen = members;
@@ -153,7 +153,7 @@ final class GenerationPlanner {
                 recovery.appliedSteps(),
                 recovery.decision(),
                 recovery.decidedIn(),
-                has,
+                heldBuckets,
                 recovery.reason());
     }
 
@@ -165,17 +165,17 @@ final class GenerationPlanner {
     }
 
     /** Journals a generation that starts from a checkpoint or from the beginning. */
-    void form(Base base, Reason whyThisBase) {
+    void form(Base base, Reason baseReason) {
         List<BitSet> none = chosen.stream().map(m -> new BitSet()).toList();
-        explain(whyThisBase);
-        history.goOnFrom(base.step());
-        form(base, new RecoveryPlan(base.step(), base.appliedSteps(), null, 0, none, whyThisBase), base.step());
+        addReasonDetail(baseReason);
+        history.resumeFrom(base.step());
+        form(base, new RecoveryPlan(base.step(), base.appliedSteps(), null, 0, none, baseReason), base.step());
     }
 
     private void form(Base base, RecoveryPlan recovery, long recordedThrough) {
-        List<BitSet> has = recovery.has();
+        List<BitSet> heldBuckets = recovery.has();
         if (history.accepted() < 0) {
-            history.goOnFrom(recordedThrough);
+            history.resumeFrom(recordedThrough);
         }
         generations.nextNumber();
         Machines machines = Machines.of(chosen);
@@ -184,21 +184,21 @@ final class GenerationPlanner {
             ranks = ranks.rotated(rotation % chosen.size());
         }
         Generation generation =
-                new Generation(generations.number(), chosen, ranks.ranges(), holders(base, machines, has));
-        workers.expectSettling(recovery.lacking(generation));
+                new Generation(generations.number(), chosen, ranks.ranges(), holders(base, machines, heldBuckets));
+        workers.expectSettling(recovery.membersNeedingCopies(generation));
         BaseValidation validation = baseValidation(base);
         long lastStep =
                 validation == BaseValidation.AS_DUE ? settings.lastStep() : Math.min(base.step(), settings.lastStep());
-        RunSaves.Start saving = saves.plan(generation, base, has, lastStep);
+        RunSaves.Start saving = saves.plan(generation, base, heldBuckets, lastStep);
         data.feedMoved(false);
         // A restarted coordinator only accepts a data position whose generation directly follows the newest journalled
         // plan.
-        boolean dataComesIn = data.waits() && generations.number() == generations.journalled() + 1;
-        if (dataComesIn) {
-            data.takeEffect(Math.max(base.step(), history.handedOver()), generations.number());
+        boolean appliesDataChange = data.hasPending() && generations.number() == generations.journalled() + 1;
+        if (appliesDataChange) {
+            data.takeEffect(Math.max(base.step(), history.highestAccepted()), generations.number());
             // Later steps no longer use the samples that gave the non-finite result.
             nonFinite.forget();
-            skipStep = skipStep > data.place().step() ? -1 : skipStep;
+            skipStep = skipStep > data.position().step() ? -1 : skipStep;
         }
         Reason why = reason.with(ranks.reason());
         GenerationPlan pending = new GenerationPlan(
@@ -206,30 +206,30 @@ final class GenerationPlanner {
                 base,
                 recovery.decision(),
                 recovery.decidedIn(),
-                GenerationPlan.sources(base, generation, has),
+                GenerationPlan.sources(base, generation, heldBuckets),
                 lastStep,
                 saving.snapshotBase(),
                 skipStep,
                 recordedThrough,
-                data.place(),
+                data.position(),
                 saving.since(),
                 validation,
                 why.english());
         generations.propose(pending, why);
-        if (dataComesIn) {
-            port.placeData(data.place());
+        if (appliesDataChange) {
+            port.placeData(data.position());
         }
         port.journal(pending);
     }
 
-    private List<int[]> holders(Base base, Machines machines, List<BitSet> has) {
+    private List<int[]> holders(Base base, Machines machines, List<BitSet> heldBuckets) {
         if (intent.isEnding() && base.source() == Base.Source.MEMBERS) {
-            return HolderPlan.forSaving(settings.bucketElements(), has);
+            return HolderPlan.forSaving(settings.bucketElements(), heldBuckets);
         }
         List<BitSet> previous = chosen.stream()
                 .map(member -> placement.getOrDefault(member, new BitSet()))
                 .toList();
-        HolderPlan plan = HolderPlan.of(settings.bucketElements(), machines, settings.replicas(), has, previous);
+        HolderPlan plan = HolderPlan.of(settings.bucketElements(), machines, settings.replicas(), heldBuckets, previous);
         placement.clear();
         for (int member = 0; member < chosen.size(); member++) {
             placement.put(chosen.get(member), plan.placement().get(member));
@@ -264,10 +264,10 @@ final class GenerationPlanner {
      * Restores the state of data changes. A change newer than every journalled plan gives later steps different
      * samples, so it cancels a planned skip of such a step.
      */
-    void recoverData(DataPlace inForce, boolean waits) {
-        data.recover(inForce, waits, generations.number());
-        if (data.place().generation() > generations.number()
-                && skipStep > data.place().step()) {
+    void recoverData(DataPlace current, boolean hasPending) {
+        data.recover(current, hasPending, generations.number());
+        if (data.position().generation() > generations.number()
+                && skipStep > data.position().step()) {
             skipStep = -1;
         }
     }

@@ -15,7 +15,7 @@ final class Generations {
     private long number;
     private long journalled;
     /** State from generations up to this one belongs to an earlier chapter. */
-    private long closed;
+    private long closedThrough;
 
     private GenerationPlan plan;
     private GenerationPlan pending;
@@ -59,7 +59,7 @@ final class Generations {
 
     /** Whether state from {@code generation} comes from another cluster or from an earlier chapter. */
     boolean isForeign(long generation) {
-        return generation > number || (generation > 0 && generation <= closed);
+        return generation > number || (generation > 0 && generation <= closedThrough);
     }
 
     void recover(GenerationPlan durable) {
@@ -69,16 +69,16 @@ final class Generations {
     }
 
     void closeChapter() {
-        closed = number;
+        closedThrough = number;
     }
 
     long nextNumber() {
         return ++number;
     }
 
-    void propose(GenerationPlan next, Reason why) {
+    void propose(GenerationPlan next, Reason reason) {
         pending = next;
-        pendingReason = why;
+        pendingReason = reason;
     }
 
     void dropPending() {

@@ -11,22 +11,22 @@ import org.steelworks.core.protocol.StepNotice;
 
 /** Collects the reports that members send when they finish a generation's last step. */
 final class LastStep {
-    private final Map<Member, StepNotice.Finished> said = new TreeMap<>();
+    private final Map<Member, StepNotice.Finished> reports = new TreeMap<>();
 
     void begin() {
-        said.clear();
+        reports.clear();
     }
 
-    void finished(Member member, StepNotice.Finished end) {
-        said.put(member, end);
+    void finished(Member member, StepNotice.Finished report) {
+        reports.put(member, report);
     }
 
     boolean hasBegun() {
-        return !said.isEmpty();
+        return !reports.isEmpty();
     }
 
     boolean isFinishedBy(int members) {
-        return said.size() == members;
+        return reports.size() == members;
     }
 
     /**
@@ -36,7 +36,7 @@ final class LastStep {
      * @return null if no member has the decision because it was already recorded
      */
     StableStep decision(int buckets, Function<Digest128[], Digest128> fold) {
-        StableStep last = said.values().stream()
+        StableStep last = reports.values().stream()
                 .map(StepNotice.Finished::last)
                 .filter(step -> step != null)
                 .findFirst()
@@ -50,17 +50,17 @@ final class LastStep {
     /** The mean validation loss; null if none was due, NaN if it was skipped. */
     Double validation() {
         return ValidationLosses.mean(
-                said.values().stream().map(StepNotice.Finished::validation).toList());
+                reports.values().stream().map(StepNotice.Finished::validation).toList());
     }
 
     private Digest128 digest(int buckets, Function<Digest128[], Digest128> fold) {
         Digest128[] parts = new Digest128[buckets];
-        for (StepNotice.Finished end : said.values()) {
-            if (end.weightsDigests().size() != end.buckets().size()) {
+        for (StepNotice.Finished report : reports.values()) {
+            if (report.weightsDigests().size() != report.buckets().size()) {
                 return null;
             }
-            for (int i = 0; i < end.buckets().size(); i++) {
-                parts[end.buckets().get(i)] = end.weightsDigests().get(i);
+            for (int i = 0; i < report.buckets().size(); i++) {
+                parts[report.buckets().get(i)] = report.weightsDigests().get(i);
             }
         }
         return fold.apply(parts);

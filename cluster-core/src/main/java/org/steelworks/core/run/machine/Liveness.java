@@ -79,7 +79,7 @@ final class Liveness {
     }
 
     /** Any message shows that its sender is alive. */
-    void heard(Member member) {
+    void markAlive(Member member) {
         Worker worker = workers.get(member);
         if (worker != null) {
             worker.silentNs = 0;
@@ -88,7 +88,7 @@ final class Liveness {
     }
 
     /** Records a heartbeat and returns the counters of the previous one. */
-    Progress beat(Member member, Progress now, long nowNs) {
+    Progress onHeartbeat(Member member, Progress now, long nowNs) {
         Worker worker = workers.get(member);
         if (worker == null) {
             return now;
@@ -112,8 +112,8 @@ final class Liveness {
     void stepDecided(List<Member> members) {
         stalls.completed();
         for (Member member : members) {
-            heard(member);
-            workers.computeIfPresent(member, (same, worker) -> {
+            markAlive(member);
+            workers.computeIfPresent(member, (key, worker) -> {
                 worker.completedStep = true;
                 return worker;
             });
@@ -122,10 +122,10 @@ final class Liveness {
 
     /** Advances the silence timers by time during which the coordinator was able to receive messages. */
     void elapsed(long ns) {
-        boolean anyHeard = workers.values().stream().anyMatch(worker -> worker.silentNs < RECENT_NS);
+        boolean anyResponsive = workers.values().stream().anyMatch(worker -> worker.silentNs < RECENT_NS);
         for (Worker worker : workers.values()) {
             worker.silentNs += ns;
-            worker.silentAloneNs += anyHeard ? ns : 0;
+            worker.silentAloneNs += anyResponsive ? ns : 0;
         }
     }
 
@@ -138,7 +138,7 @@ final class Liveness {
         return workers.get(member).silentNs >= silenceLimitNs();
     }
 
-    boolean allHeard(Collection<Member> members) {
+    boolean allResponsive(Collection<Member> members) {
         return members.stream().map(workers::get).allMatch(worker -> worker != null && worker.silentNs < RECENT_NS);
     }
 
@@ -176,9 +176,9 @@ final class Liveness {
     }
 
     private boolean isHung(Worker worker) {
-        boolean reads = !worker.completedStep || worker.last.activity() == Activity.LOADING;
+        boolean mayBeReading = !worker.completedStep || worker.last.activity() == Activity.LOADING;
         return worker.stalledNs >= stalls.limitNs(BUSY_NS)
-                || worker.blockedNs >= stalls.limitNs(reads ? READING_NS : BLOCKED_NS);
+                || worker.blockedNs >= stalls.limitNs(mayBeReading ? READING_NS : BLOCKED_NS);
     }
 
     static long seconds(long ns) {

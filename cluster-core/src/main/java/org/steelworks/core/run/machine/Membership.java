@@ -76,13 +76,13 @@ final class Membership {
     }
 
     /** Returns the maximum number of members in a generation. */
-    int seats() {
+    int maxMembers() {
         return Math.min(settings.maxWorkers(), settings.leaves());
     }
 
     /** Whether the generation is below its maximum size and a spare worker is registered. */
-    boolean wantsMore() {
-        return generations.size() < seats() && registered.size() > generations.size();
+    boolean canGrow() {
+        return generations.size() < maxMembers() && registered.size() > generations.size();
     }
 
     /** Whether enough workers have registered to form a generation. Only the first generation needs more than one. */
@@ -110,7 +110,7 @@ final class Membership {
             awaitsHolders = false;
         }
         if (!registered.add(member)) {
-            liveness.heard(member);
+            liveness.markAlive(member);
             return false;
         }
         liveness.add(member);
@@ -119,28 +119,28 @@ final class Membership {
     }
 
     /** Returns whether the worker was registered. */
-    boolean lose(Member member, Reason why) {
+    boolean lose(Member member, Reason reason) {
         if (!registered.contains(member)) {
             return false;
         }
         remove(member);
         round.forget(member);
         residents.remove(member);
-        notices.about(Type.LOST, member, why);
+        notices.about(Type.LOST, member, reason);
         return true;
     }
 
     /** Expels a worker. A silent worker may only be cut off, so its own node decides whether to kill the process. */
-    void expel(Member member, Reason why) {
-        boolean keepsState = doubt == null && !liveness.allHeard(List.of(member));
+    void expel(Member member, Reason reason) {
+        boolean keepsState = doubt == null && !liveness.allResponsive(List.of(member));
         remove(member);
         round.forget(member);
-        notices.about(Type.EXPELLED, member, why);
+        notices.about(Type.EXPELLED, member, reason);
         if (keepsState) {
             missing.add(member);
-            port.expelIfSilent(member, why);
+            port.expelIfSilent(member, reason);
         } else {
-            port.expel(member, why);
+            port.expel(member, reason);
         }
     }
 
@@ -149,8 +149,8 @@ final class Membership {
         liveness.remove(member);
     }
 
-    void releaseAll(Reason why) {
-        registered.forEach(member -> port.release(member, why.english()));
+    void releaseAll(Reason reason) {
+        registered.forEach(member -> port.release(member, reason.english()));
     }
 
     // ---- stopping
@@ -201,8 +201,8 @@ final class Membership {
 
     // ---- draining
 
-    void drain(Member member, Reason why) {
-        leaving.put(member, why);
+    void drain(Member member, Reason reason) {
+        leaving.put(member, reason);
     }
 
     void releaseDrained(Member member) {
@@ -211,11 +211,11 @@ final class Membership {
 
     /** Releases the drained workers once the checkpoint that they waited for is published. */
     void releaseAllDrained() {
-        leaving.forEach((member, why) -> {
+        leaving.forEach((member, reason) -> {
             if (registered.contains(member)) {
                 remove(member);
-                notices.about(Type.LOST, member, why);
-                port.release(member, why.english());
+                notices.about(Type.LOST, member, reason);
+                port.release(member, reason.english());
             }
         });
         leaving.clear();
@@ -275,7 +275,7 @@ final class Membership {
         return holders;
     }
 
-    Reason holderWait() {
+    Reason holderWaitReason() {
         return ReasonCode.AWAITS_HOLDERS.of(
                 Liveness.seconds(MissingHolders.WAIT_NS),
                 missing.workers().stream().map(WorkerId::toString).collect(Collectors.joining(", ")),
@@ -290,22 +290,22 @@ final class Membership {
     }
 
     /** A member has found that its replica differs from the primary's. Returns the reason for the rollback. */
-    Reason distrust(Member member, StepNotice.Differs said) {
-        Member primary = generations.members().get(said.primary());
-        long trusted = Math.max(0, said.step() - settings.weightsDigestEvery());
-        Reason why =
-                ReasonCode.WEIGHTS_DIFFER.of(member.worker(), primary.worker(), said.bucket(), said.step(), trusted);
-        notices.about(Type.DIFFERS, member, why);
+    Reason distrust(Member member, StepNotice.Differs notice) {
+        Member primary = generations.members().get(notice.primary());
+        long trusted = Math.max(0, notice.step() - settings.weightsDigestEvery());
+        Reason reason =
+                ReasonCode.WEIGHTS_DIFFER.of(member.worker(), primary.worker(), notice.bucket(), notice.step(), trusted);
+        notices.about(Type.DIFFERS, member, reason);
         // The state may have been corrupted between that comparison and the save of the same step.
-        doubt = new Doubt(Math.max(0, trusted - 1), why, List.of(member, primary));
-        return why;
+        doubt = new Doubt(Math.max(0, trusted - 1), reason, List.of(member, primary));
+        return reason;
     }
 
     /**
      * Discards all in-memory state, leaving only the checkpoints. Suspect workers are restarted and the others are
      * released.
      */
-    void letStateGo() {
+    void discardState() {
         for (Member member : List.copyOf(registered)) {
             if (doubt.members().contains(member)) {
                 expel(member, doubt.reason());

@@ -10,7 +10,7 @@ import org.steelworks.core.protocol.StepNotice;
  * mathematics, and differing bits point to a faulty device.
  */
 final class NonFiniteTries {
-    private static final int MOST = 3;
+    private static final int MAX_ATTEMPTS = 3;
 
     /** The conclusion after an attempt. */
     enum Finding {
@@ -24,24 +24,24 @@ final class NonFiniteTries {
 
     private final Set<Digest128> seen = new HashSet<>();
     private long step = -1;
-    private int tries;
+    private int attempts;
 
-    Finding tried(StepNotice.NonFinite said) {
-        if (said.step() != step) {
-            step = said.step();
-            tries = 0;
+    Finding recordAttempt(StepNotice.NonFinite notice) {
+        if (notice.step() != step) {
+            step = notice.step();
+            attempts = 0;
             seen.clear();
         }
-        tries++;
-        if (!seen.add(said.digest())) {
+        attempts++;
+        if (!seen.add(notice.digest())) {
             return Finding.ALIKE;
         }
-        return tries >= MOST ? Finding.NEVER_ALIKE : Finding.OPEN;
+        return attempts >= MAX_ATTEMPTS ? Finding.NEVER_ALIKE : Finding.OPEN;
     }
 
     /** Returns the number of attempts at the current step. */
-    int tries() {
-        return tries;
+    int attempts() {
+        return attempts;
     }
 
     /** Resets the attempts, because steps use different samples from now on. */

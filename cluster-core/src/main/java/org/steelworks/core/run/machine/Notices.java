@@ -8,16 +8,16 @@ import org.steelworks.core.run.machine.RunNotice.Type;
 /** Writes the run's events, each with the number of the newest generation. */
 record Notices(CoordinatorPort port, Generations generations, RunHistory history) {
 
-    void at(Type type, long step, Reason why) {
-        port.event(RunNotice.of(type, generations.number(), "", step, why));
+    void at(Type type, long step, Reason reason) {
+        port.event(RunNotice.of(type, generations.number(), "", step, reason));
     }
 
-    void about(Type type, Member member, Reason why) {
-        about(type, member, history.accepted(), why);
+    void about(Type type, Member member, Reason reason) {
+        about(type, member, history.accepted(), reason);
     }
 
-    void about(Type type, Member member, long step, Reason why) {
-        port.event(RunNotice.of(type, generations.number(), member.worker().toString(), step, why));
+    void about(Type type, Member member, long step, Reason reason) {
+        port.event(RunNotice.of(type, generations.number(), member.worker().toString(), step, reason));
     }
 
     void recovered(long step, double seconds) {

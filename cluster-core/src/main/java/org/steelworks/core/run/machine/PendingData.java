@@ -4,33 +4,33 @@ import org.steelworks.core.generation.DataPlace;
 
 /** Changes of the run's data and of its feed, which take effect with the next generation. */
 final class PendingData {
-    private DataPlace place = DataPlace.NONE;
-    private boolean waits;
+    private DataPlace position = DataPlace.NONE;
+    private boolean hasPending;
     private boolean feedMoved;
 
     /** Where the newest change took effect. */
-    DataPlace place() {
-        return place;
+    DataPlace position() {
+        return position;
     }
 
     /** Whether a durable change has not taken effect yet. */
-    boolean waits() {
-        return waits;
+    boolean hasPending() {
+        return hasPending;
     }
 
     boolean hasFeedMoved() {
         return feedMoved;
     }
 
-    void recover(DataPlace inForce, boolean changeWaits, long generation) {
+    void recover(DataPlace current, boolean changePending, long generation) {
         // A generation far beyond this journal's comes from another cluster and does not apply to this cluster's
         // members.
-        place = inForce.generation() > generation + 1 ? DataPlace.NONE : inForce;
-        waits = changeWaits;
+        position = current.generation() > generation + 1 ? DataPlace.NONE : current;
+        hasPending = changePending;
     }
 
     void changed() {
-        waits = true;
+        hasPending = true;
     }
 
     void feedMoved(boolean moved) {
@@ -39,7 +39,7 @@ final class PendingData {
 
     /** The waiting changes take effect with {@code generation}, after {@code step} at the earliest. */
     void takeEffect(long step, long generation) {
-        waits = false;
-        place = new DataPlace(Math.max(step, place.step()), generation);
+        hasPending = false;
+        position = new DataPlace(Math.max(step, position.step()), generation);
     }
 }

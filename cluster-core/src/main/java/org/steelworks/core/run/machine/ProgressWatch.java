@@ -36,7 +36,7 @@ final class ProgressWatch {
     private final Complaints complaints = new Complaints();
     private final RepeatedGenerations repeats = new RepeatedGenerations();
     /** The newest heartbeat of each member of the newest generation. */
-    private final Map<Member, StepNotice.Heartbeat> beats = new TreeMap<>();
+    private final Map<Member, StepNotice.Heartbeat> heartbeats = new TreeMap<>();
 
     /** Machines that were reported as unreachable over TCP; each is named once. */
     private final Set<String> withoutTcp = new HashSet<>();
@@ -49,7 +49,7 @@ final class ProgressWatch {
 
     private long reportWorkNs;
     /** When the fault occurred from which the run has not recovered yet, or -1. */
-    private long lossNs = -1;
+    private long faultNs = -1;
     /** Whether a member may be to blame for the current generation change. */
     private boolean blaming;
     /** Crashes of workers since the last decided step. */
@@ -81,11 +81,11 @@ final class ProgressWatch {
     }
 
     /** Resets the detector for a new generation. */
-    void onGeneration(Reason why, long nowNs) {
+    void onGeneration(Reason reason, long nowNs) {
         stragglers = new StragglerRule();
         decided = generations.plan().base().step();
         start(nowNs);
-        Reason repeating = repeats.formed(why);
+        Reason repeating = repeats.formed(reason);
         if (!repeating.isEmpty()) {
             notices.at(Type.REPEATING, decided, repeating);
         }
@@ -93,8 +93,8 @@ final class ProgressWatch {
 
     /** Starts to watch the progress of the newest generation. */
     void start(long nowNs) {
-        beats.clear();
-        standstill.generation(generations.members());
+        heartbeats.clear();
+        standstill.onGeneration(generations.members());
         decidedNs = nowNs;
         reportWorkNs = nowNs + REPORT_WORK_NS;
     }
@@ -114,18 +114,18 @@ final class ProgressWatch {
 
     /** The coordinator's own process was paused: that time counts against no member. */
     void paused(long ns) {
-        complaints.heldUp(ns);
+        complaints.paused(ns);
     }
 
     // ---- progress
 
-    void heard(Member member) {
-        liveness.heard(member);
+    void markAlive(Member member) {
+        liveness.markAlive(member);
     }
 
     /** Any notice is a sign of life. Heartbeats and speed reports need no further handling. */
     void onNotice(Member member, StepNotice notice, boolean current, long nowNs) {
-        heard(member);
+        markAlive(member);
         if (notice instanceof StepNotice.Heartbeat beat) {
             onHeartbeat(member, beat, current, nowNs);
         } else if (current && notice instanceof StepNotice.Computed computed) {
@@ -143,20 +143,20 @@ final class ProgressWatch {
      *     for it
      */
     private void onHeartbeat(Member member, StepNotice.Heartbeat beat, boolean current, long nowNs) {
-        Progress before = liveness.beat(member, beat.progress(), nowNs);
+        Progress before = liveness.onHeartbeat(member, beat.progress(), nowNs);
         if (generations.includes(member)) {
-            standstill.beat(before, beat.progress());
+            standstill.onHeartbeat(before, beat.progress());
         }
         if (current) {
-            beats.put(member, beat);
+            heartbeats.put(member, beat);
             saves.onSavedThrough(member, beat.savedThrough(), nowNs);
         }
     }
 
     private void onComputed(Member member, StepNotice.Computed computed) {
-        StragglerRule.Finding found = stragglers.said(member, computed.leavesNs(), generations.size());
-        if (found != null) {
-            notices.about(found.slow() ? Type.SLOW : Type.STEADY, member, computed.step(), found.reason());
+        StragglerRule.Finding finding = stragglers.onReport(member, computed.leavesNs(), generations.size());
+        if (finding != null) {
+            notices.about(finding.slow() ? Type.SLOW : Type.STEADY, member, computed.step(), finding.reason());
         }
     }
 
@@ -191,10 +191,10 @@ final class ProgressWatch {
                         .map(liveness::activity)
                         .max(Comparator.naturalOrder())
                         .orElseThrow();
-        Reason doing = busiest == Activity.IDLE ? ReasonCode.ACTIVITY_TRANSFERRING.of() : busiest.reason();
-        if (busiest.isWork() || standstill.quietNs() < Standstill.STEP_NS) {
-            Reason what = ReasonCode.WORKING.of(Liveness.seconds(nowNs - decidedNs), doing);
-            notices.at(Type.WORKING, decided, what);
+        Reason activityReason = busiest == Activity.IDLE ? ReasonCode.ACTIVITY_TRANSFERRING.of() : busiest.reason();
+        if (busiest.isWork() || standstill.idleNs() < Standstill.STEP_NS) {
+            Reason reason = ReasonCode.WORKING.of(Liveness.seconds(nowNs - decidedNs), activityReason);
+            notices.at(Type.WORKING, decided, reason);
         }
     }
 
@@ -202,15 +202,15 @@ final class ProgressWatch {
 
     /** Starts to measure the time to recovery, unless an earlier fault has done so. */
     void faultAt(long sinceNs) {
-        if (lossNs < 0) {
-            lossNs = sinceNs;
+        if (faultNs < 0) {
+            faultNs = sinceNs;
         }
     }
 
     void recovered(long step, long nowNs) {
-        if (lossNs >= 0) {
-            notices.recovered(step, (nowNs - lossNs) / 1e9);
-            lossNs = -1;
+        if (faultNs >= 0) {
+            notices.recovered(step, (nowNs - faultNs) / 1e9);
+            faultNs = -1;
         }
     }
 
@@ -238,17 +238,17 @@ final class ProgressWatch {
 
     /** Returns a reason to abandon the generation if all members send heartbeats but some do not become ready. */
     Optional<Reason> checkForming() {
-        if (!standstill.formingStalls() || !liveness.allHeard(generations.members())) {
+        if (!standstill.formingStalls() || !liveness.allResponsive(generations.members())) {
             return Optional.empty();
         }
         List<Member> late = generations.notReady();
         if (standstill.formingFailed(late.size() == generations.size())) {
-            Reason why = ReasonCode.NEVER_READY.of(Liveness.seconds(standstill.quietNs()));
+            Reason reason = ReasonCode.NEVER_READY.of(Liveness.seconds(standstill.idleNs()));
             // members whose node cannot fetch its files never enter the generation, and the others wait for their
             // weights
-            List<Member> outside =
-                    late.stream().filter(member -> !beats.containsKey(member)).toList();
-            (outside.isEmpty() ? late : outside).forEach(member -> workers.expel(member, why));
+            List<Member> notEntered =
+                    late.stream().filter(member -> !heartbeats.containsKey(member)).toList();
+            (notEntered.isEmpty() ? late : notEntered).forEach(member -> workers.expel(member, reason));
         }
         return Optional.of(
                 ReasonCode.NOT_READY.of(late.stream().map(Member::worker).toList()));
@@ -262,13 +262,13 @@ final class ProgressWatch {
         if (complaints.due(nowNs)) {
             return Optional.of(endLateStep());
         }
-        if (finished || !standsStill()) {
+        if (finished || !isStalled()) {
             return Optional.empty();
         }
-        faultAt(nowNs - standstill.quietNs());
+        faultAt(nowNs - standstill.idleNs());
         // Each heartbeat lists the peers that the member is waiting for.
         for (Member member : generations.members()) {
-            StepNotice.Heartbeat beat = beats.get(member);
+            StepNotice.Heartbeat beat = heartbeats.get(member);
             complain(
                     member,
                     new StepNotice.Overdue(
@@ -279,9 +279,9 @@ final class ProgressWatch {
     }
 
     /** Whether the step has stalled. False while a member is silent, because its liveness verdict takes precedence. */
-    private boolean standsStill() {
+    private boolean isStalled() {
         List<Member> members = generations.members();
-        return liveness.allHeard(members)
+        return liveness.allResponsive(members)
                 && standstill.stepStalls(
                         members.stream().map(liveness::activity).toList());
     }
@@ -296,7 +296,7 @@ final class ProgressWatch {
     }
 
     private void complain(Member member, StepNotice.Overdue overdue, long nowNs) {
-        complaints.heard(generations.plan().generation().indexOf(member), overdue, nowNs);
+        complaints.received(generations.plan().generation().indexOf(member), overdue, nowNs);
         notices.about(
                 Type.OVERDUE,
                 member,

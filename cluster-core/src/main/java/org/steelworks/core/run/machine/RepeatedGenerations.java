@@ -8,7 +8,7 @@ import org.steelworks.core.reason.ReasonCode;
 
 /** Detects a run that keeps forming generations for the same cause without deciding a new step. */
 final class RepeatedGenerations {
-    static final int REPORTED_AT = 5;
+    static final int REPORT_INTERVAL = 5;
 
     /** Limits the distinct causes that are counted, since a cause can quote a worker's error message. */
     private static final int MAX_CAUSES = 64;
@@ -31,7 +31,7 @@ final class RepeatedGenerations {
             return Reason.NONE;
         }
         int count = counts.merge(kind, 1, Integer::sum);
-        return count % REPORTED_AT == 0 ? ReasonCode.REPEATING.of(count, cause) : Reason.NONE;
+        return count % REPORT_INTERVAL == 0 ? ReasonCode.REPEATING.of(count, cause) : Reason.NONE;
     }
 
     /** A step was decided. Steps that are replayed after a return to a checkpoint are not new. */

@@ -13,7 +13,7 @@ import org.steelworks.core.reason.ReasonCode;
 /** Tracks the run's progress: the last stable step, the last step in the ledger and the newest checkpoint. */
 final class RunHistory {
     private long accepted = -1;
-    private long handedOver;
+    private long highestAccepted;
     private long recorded;
     private long published;
 
@@ -24,7 +24,7 @@ final class RunHistory {
     RunHistory(long recorded, long published) {
         this.recorded = recorded;
         this.published = published;
-        this.handedOver = recorded;
+        this.highestAccepted = recorded;
     }
 
     /** Last step whose decision was handed to ledger and metrics; -1 before the first generation. */
@@ -33,8 +33,8 @@ final class RunHistory {
     }
 
     /** Returns the highest step ever passed to the ledger and metrics, regardless of later rollbacks. */
-    long handedOver() {
-        return handedOver;
+    long highestAccepted() {
+        return highestAccepted;
     }
 
     /** Step of the newest published checkpoint, 0 for none. */
@@ -43,7 +43,7 @@ final class RunHistory {
     }
 
     /** Whether a step is in the ledger or is being written to it. */
-    boolean knows(long step) {
+    boolean contains(long step) {
         return Math.max(accepted, recorded) >= step;
     }
 
@@ -65,12 +65,12 @@ final class RunHistory {
     }
 
     /** Resumes after {@code step}, even if later steps were decided before. */
-    void goOnFrom(long step) {
+    void resumeFrom(long step) {
         accepted = step;
     }
 
     /** Discards the progress recorded or saved after {@code step}. */
-    void forgetBehind(long step) {
+    void truncateAfter(long step) {
         accepted = step;
         recorded = step;
         published = step;
@@ -78,14 +78,14 @@ final class RunHistory {
 
     /** Accepts the steps that directly follow the last accepted one, and returns them for recording. */
     List<StableStep> accept(List<StableStep> steps) {
-        List<StableStep> fresh = new ArrayList<>();
+        List<StableStep> newSteps = new ArrayList<>();
         for (StableStep step : steps) {
             if (step.step() == accepted + 1) {
-                fresh.add(step);
+                newSteps.add(step);
                 accepted = step.step();
             }
         }
-        return handOver(fresh);
+        return handOver(newSteps);
     }
 
     /**
@@ -94,39 +94,39 @@ final class RunHistory {
      * @param base the step from which the next generation starts. That generation records this step's decision itself
      * @return the steps to record
      */
-    List<StableStep> accept(List<StopReport> answers, long base) {
+    List<StableStep> accept(List<StopReport> reports, long base) {
         accepted = Math.max(accepted, Math.min(recorded, base - 1));
-        Map<Long, Decision> known = new TreeMap<>();
-        for (StopReport answer : answers) {
-            for (Decision decision : answer.unrecorded()) {
+        Map<Long, Decision> decisions = new TreeMap<>();
+        for (StopReport report : reports) {
+            for (Decision decision : report.unrecorded()) {
                 // Only members that decided the next step have the values measured after this one.
-                if (decision.step() < answer.decided()) {
-                    known.merge(decision.step(), decision, Decision::fuller);
+                if (decision.step() < report.decided()) {
+                    decisions.merge(decision.step(), decision, Decision::moreComplete);
                 }
             }
         }
-        List<StableStep> fresh = new ArrayList<>();
-        for (Decision decision : known.values()) {
+        List<StableStep> newSteps = new ArrayList<>();
+        for (Decision decision : decisions.values()) {
             if (decision.step() == accepted + 1 && decision.step() < base) {
-                fresh.add(StableStep.unmeasured(decision));
+                newSteps.add(StableStep.unmeasured(decision));
                 accepted = decision.step();
             }
         }
-        return handOver(fresh);
+        return handOver(newSteps);
     }
 
-    private List<StableStep> handOver(List<StableStep> fresh) {
-        if (!fresh.isEmpty()) {
-            handedOver = Math.max(handedOver, accepted);
+    private List<StableStep> handOver(List<StableStep> newSteps) {
+        if (!newSteps.isEmpty()) {
+            highestAccepted = Math.max(highestAccepted, accepted);
         }
-        return fresh;
+        return newSteps;
     }
 
     /**
      * Returns the reason for recomputing steps whose files were lost. Members discard recorded steps, so there is no
      * other copy.
      */
-    Reason lost(long through) {
+    Reason lostRecordsReason(long through) {
         return ReasonCode.RECORDS_GONE.of(accepted + 1, through);
     }
 }

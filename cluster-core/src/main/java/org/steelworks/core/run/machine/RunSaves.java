@@ -46,21 +46,21 @@ public final class RunSaves {
     /**
      * Plans a generation's saves. Saves under way continue if the same members write the same buckets.
      *
-     * @param has for each member, the buckets that it has at the base
+     * @param heldBuckets for each member, the buckets that it has at the base
      */
-    Start plan(Generation generation, Base base, List<BitSet> has, long lastStep) {
+    Start plan(Generation generation, Base base, List<BitSet> heldBuckets, long lastStep) {
         boolean fromMembers = base.source() == Base.Source.MEMBERS;
         List<Member> writers = generation.writers();
         boolean continues =
                 fromMembers && writers.equals(formedWriters) && parts.canContinueAt(base.step()) && !retry.hasFailed();
         for (int bucket = 0; bucket < generation.buckets(); bucket++) {
-            continues &= has.get(generation.primary(bucket)).get(bucket);
+            continues &= heldBuckets.get(generation.primary(bucket)).get(bucket);
         }
-        boolean owed = continues ? retry.underWay().contains(base.step()) : retry.owed();
+        boolean owed = continues ? retry.inFlight().contains(base.step()) : retry.needsSave();
         boolean due = base.step() == lastStep || owed || settings.snapshotDue().test(base.step());
         boolean snapshotBase = fromMembers && base.step() > 0 && base.step() > history.published() && due;
         if (!continues) {
-            retry.generation(snapshotBase ? base.step() : -1);
+            retry.onGeneration(snapshotBase ? base.step() : -1);
             formedWriters = writers;
             formedSince = generation.number();
         } else if (snapshotBase) {
@@ -70,15 +70,15 @@ public final class RunSaves {
     }
 
     /** Switches to a new current plan. */
-    void enter(GenerationPlan inForce) {
-        plan = inForce;
-        parts.generation(inForce, history.published());
-        timer.generation();
+    void enter(GenerationPlan current) {
+        plan = current;
+        parts.onGeneration(current, history.published());
+        timer.onGeneration();
     }
 
     /** A step was handed to the ledger. */
     void recorded(long step) {
-        if ((settings.snapshotDue().test(step) || step == timer.named()) && !parts.isClosed(step)) {
+        if ((settings.snapshotDue().test(step) || step == timer.targetStep()) && !parts.isClosed(step)) {
             retry.begun(step);
         }
     }
@@ -90,10 +90,10 @@ public final class RunSaves {
     /** Chooses the step of a timed checkpoint if one is due. Returns the step to request from the members, or -1. */
     long timedStep(long decided, long nowNs) {
         timer.tick(nowNs);
-        if (timer.named() < 0 && timer.isDue(nowNs) && !retry.owed()) {
+        if (timer.targetStep() < 0 && timer.isDue(nowNs) && !retry.needsSave()) {
             timer.name(decided);
         }
-        return timer.named() > decided && timer.named() < plan.lastStep() ? timer.named() : -1;
+        return timer.targetStep() > decided && timer.targetStep() < plan.lastStep() ? timer.targetStep() : -1;
     }
 
     /** A member has written its part of a checkpoint, or has failed to. */
@@ -103,11 +103,11 @@ public final class RunSaves {
         if (overflow >= 0) {
             onFailed(overflow, ReasonCode.SAVES_TOO_SLOW.of(), nowNs);
         }
-        handOver(nowNs);
+        forwardParts(nowNs);
     }
 
-    private void handOver(long nowNs) {
-        parts.handOver().forEach(part -> port.part(part, isTimed(part.step(), nowNs)));
+    private void forwardParts(long nowNs) {
+        parts.takeReady().forEach(part -> port.part(part, isTimed(part.step(), nowNs)));
     }
 
     /** A save at the start of a generation counts as timed when it takes the place of one. */
@@ -121,10 +121,10 @@ public final class RunSaves {
 
     /** Detects lost parts, given that the member will report no more parts for steps up to {@code savedThrough}. */
     void onSavedThrough(Member member, long savedThrough, long nowNs) {
-        Set<Long> expected = new HashSet<>(retry.underWay());
+        Set<Long> expected = new HashSet<>(retry.inFlight());
         expected.add(plan.lastStep());
         for (long step : parts.lost(member, expected, savedThrough)) {
-            if (expected.contains(step) && (step != timer.named() || isScheduled(step))) {
+            if (expected.contains(step) && (step != timer.targetStep() || isScheduled(step))) {
                 onFailed(step, ReasonCode.PART_MISSING.of(member.worker()), nowNs);
             } else {
                 // The member received the timed save request too late, or reported its part to an earlier coordinator.
@@ -135,18 +135,18 @@ public final class RunSaves {
     }
 
     /** Handles a failed checkpoint. Training continues and the save is retried. */
-    public void onFailed(long step, Reason why, long nowNs) {
-        port.event(RunNotice.of(Type.CHECKPOINT_FAILED, generation(), "", step, why));
+    public void onFailed(long step, Reason reason, long nowNs) {
+        port.event(RunNotice.of(Type.CHECKPOINT_FAILED, generation(), "", step, reason));
         failures++;
-        retry.failed(step, why, plan != null && step >= plan.lastStep(), nowNs);
+        retry.failed(step, reason, plan != null && step >= plan.lastStep(), nowNs);
         close(step, nowNs);
     }
 
     private void close(long step, long nowNs) {
         port.abandonSave(step);
-        parts.giveUp(step);
+        parts.abandon(step);
         timer.missed(step);
-        handOver(nowNs);
+        forwardParts(nowNs);
     }
 
     /** Called when storage has finished a checkpoint and can accept the next one. */
@@ -156,7 +156,7 @@ public final class RunSaves {
             port.abandonSave(step);
         }
         parts.published(step);
-        handOver(nowNs);
+        forwardParts(nowNs);
     }
 
     void onPublished(long step, long nowNs) {
@@ -186,7 +186,7 @@ public final class RunSaves {
     }
 
     /** Returns a user-facing reason why the latest save failed, or an empty reason if it did not. */
-    Reason trouble() {
-        return retry.trouble();
+    Reason failureReason() {
+        return retry.failureReason();
     }
 }

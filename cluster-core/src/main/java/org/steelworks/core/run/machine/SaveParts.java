@@ -21,26 +21,26 @@ final class SaveParts {
     static final int MAX_WAITING = 8;
 
     private final TreeMap<Long, Map<Member, WorkerProtocol.PartReport>> reported = new TreeMap<>();
-    private final TreeSet<Long> givenUp = new TreeSet<>();
+    private final TreeSet<Long> abandoned = new TreeSet<>();
     private final Set<Member> handedOver = new HashSet<>();
     private Set<Member> writers = Set.of();
     private long since = Long.MAX_VALUE;
     private long published;
     /** The step whose parts are being passed to storage, or -1. */
-    private long open = -1;
+    private long openStep = -1;
 
     /**
      * Switches to a new generation. Drops all parts unless it continues the previous generation's saves.
      *
      * @param newest the step of the newest published checkpoint
      */
-    void generation(GenerationPlan plan, long newest) {
+    void onGeneration(GenerationPlan plan, long newest) {
         if (plan.savesSince() != since) {
             since = plan.savesSince();
             writers = Set.copyOf(plan.generation().writers());
             reported.clear();
-            givenUp.clear();
-            open = -1;
+            abandoned.clear();
+            openStep = -1;
             // after a return to an older checkpoint, the newer one is damaged and is written again
             published = Math.min(newest, plan.base().step());
         }
@@ -48,29 +48,29 @@ final class SaveParts {
 
     /** Whether the saves under way can be completed in a generation that starts after {@code base}. */
     boolean canContinueAt(long base) {
-        return givenUp.isEmpty() && reported.higherKey(base) == null;
+        return abandoned.isEmpty() && reported.higherKey(base) == null;
     }
 
     void add(WorkerProtocol.PartReport part) {
-        if (part.generation() >= since && part.step() > published && !givenUp.contains(part.step())) {
+        if (part.generation() >= since && part.step() > published && !abandoned.contains(part.step())) {
             reported.computeIfAbsent(part.step(), step -> new HashMap<>()).put(part.member(), part);
         }
     }
 
     /** Returns the parts that storage can accept now. Each part is returned once. */
-    List<WorkerProtocol.PartReport> handOver() {
-        if (open < 0 && !reported.isEmpty()) {
-            open = reported.firstKey();
+    List<WorkerProtocol.PartReport> takeReady() {
+        if (openStep < 0 && !reported.isEmpty()) {
+            openStep = reported.firstKey();
             handedOver.clear();
         }
-        return reported.getOrDefault(open, Map.of()).values().stream()
+        return reported.getOrDefault(openStep, Map.of()).values().stream()
                 .filter(part -> handedOver.add(part.member()))
                 .toList();
     }
 
     /** The oldest waiting step if too many wait, otherwise -1. */
     long overflow() {
-        Long waiting = reported.higherKey(open);
+        Long waiting = reported.higherKey(openStep);
         return reported.size() > MAX_WAITING + 1 && waiting != null ? waiting : -1;
     }
 
@@ -87,35 +87,35 @@ final class SaveParts {
         TreeSet<Long> steps = new TreeSet<>(expected);
         steps.addAll(reported.keySet());
         return steps.headSet(savedThrough, true).stream()
-                .filter(step -> step > published && !givenUp.contains(step))
+                .filter(step -> step > published && !abandoned.contains(step))
                 .filter(step -> !reported.getOrDefault(step, Map.of()).containsKey(member))
                 .toList();
     }
 
     /** Whether storage has all parts of a checkpoint and is publishing it. */
     boolean isPublishing() {
-        return open >= 0 && handedOver.containsAll(writers);
+        return openStep >= 0 && handedOver.containsAll(writers);
     }
 
     boolean isOpen(long step) {
-        return open == step;
+        return openStep == step;
     }
 
     /** Whether parts of this step are no longer accepted. */
     boolean isClosed(long step) {
-        return step <= published || givenUp.contains(step);
+        return step <= published || abandoned.contains(step);
     }
 
-    void giveUp(long step) {
-        givenUp.add(step);
+    void abandon(long step) {
+        abandoned.add(step);
         reported.remove(step);
-        open = open == step ? -1 : open;
+        openStep = openStep == step ? -1 : openStep;
     }
 
     void published(long step) {
         published = Math.max(published, step);
         reported.headMap(step, true).clear();
-        givenUp.headSet(step, true).clear();
-        open = open <= step ? -1 : open;
+        abandoned.headSet(step, true).clear();
+        openStep = openStep <= step ? -1 : openStep;
     }
 }

@@ -13,26 +13,26 @@ import org.steelworks.core.reason.ReasonCode;
  */
 final class SaveRetry {
     /** The backoff after the first failure. It doubles with each consecutive failure. */
-    static final long FIRST_NS = 2_000_000_000L;
+    static final long INITIAL_BACKOFF_NS = 2_000_000_000L;
     /** The maximum backoff at the run's last step. */
-    static final long LONGEST_AT_END_NS = 30_000_000_000L;
+    static final long MAX_BACKOFF_AT_END_NS = 30_000_000_000L;
     /** The maximum backoff during training. */
-    static final long LONGEST_NS = 300_000_000_000L;
+    static final long MAX_BACKOFF_NS = 300_000_000_000L;
 
-    private final TreeSet<Long> underWay = new TreeSet<>();
+    private final TreeSet<Long> inFlight = new TreeSet<>();
     private int failures;
-    private long step = -1;
-    private Reason why = Reason.NONE;
+    private long failedStep = -1;
+    private Reason lastFailure = Reason.NONE;
     private boolean atEnd;
     private long dueNs = -1;
 
     /**
-     * Records that members are saving the state after {@code ofStep}. The failure of that save may already have been
+     * Records that members are saving the state after {@code saveStep}. The failure of that save may already have been
      * reported.
      */
-    void begun(long ofStep) {
-        if (failures == 0 || ofStep > step) {
-            underWay.add(ofStep);
+    void begun(long saveStep) {
+        if (failures == 0 || saveStep > failedStep) {
+            inFlight.add(saveStep);
             dueNs = -1;
         }
     }
@@ -42,11 +42,11 @@ final class SaveRetry {
      *
      * @param base the step that the generation saves first, or -1 for none
      */
-    void generation(long base) {
-        underWay.clear();
+    void onGeneration(long base) {
+        inFlight.clear();
         dueNs = -1;
         if (base >= 0) {
-            underWay.add(base);
+            inFlight.add(base);
         }
     }
 
@@ -55,33 +55,33 @@ final class SaveRetry {
      *
      * @param last whether this is the run's last step
      */
-    void failed(long ofStep, Reason reason, boolean last, long nowNs) {
-        underWay.remove(ofStep);
+    void failed(long saveStep, Reason reason, boolean last, long nowNs) {
+        inFlight.remove(saveStep);
         failures++;
-        step = ofStep;
-        why = reason;
+        failedStep = saveStep;
+        lastFailure = reason;
         atEnd = last;
-        long longest = last ? LONGEST_AT_END_NS : LONGEST_NS;
-        dueNs = underWay.isEmpty() ? nowNs + Math.min(longest, FIRST_NS << Math.min(failures - 1, 20)) : -1;
+        long maxBackoffNs = last ? MAX_BACKOFF_AT_END_NS : MAX_BACKOFF_NS;
+        dueNs = inFlight.isEmpty() ? nowNs + Math.min(maxBackoffNs, INITIAL_BACKOFF_NS << Math.min(failures - 1, 20)) : -1;
     }
 
     /**
      * Records a published checkpoint. If saving the last step failed and an older save succeeds, storage works again,
      * so the retry is due at once.
      */
-    void published(long ofStep, long nowNs) {
-        underWay.headSet(ofStep, true).clear();
+    void published(long saveStep, long nowNs) {
+        inFlight.headSet(saveStep, true).clear();
         failures = 0;
-        dueNs = atEnd && ofStep < step ? nowNs : -1;
+        dueNs = atEnd && saveStep < failedStep ? nowNs : -1;
     }
 
     /** Records that an optional save was abandoned. */
-    void abandoned(long ofStep) {
-        underWay.remove(ofStep);
+    void abandoned(long saveStep) {
+        inFlight.remove(saveStep);
     }
 
-    Set<Long> underWay() {
-        return Collections.unmodifiableSet(underWay);
+    Set<Long> inFlight() {
+        return Collections.unmodifiableSet(inFlight);
     }
 
     /** Whether a failed save has yet to be replaced by a successful one. */
@@ -90,8 +90,8 @@ final class SaveRetry {
     }
 
     /** Whether the next generation must save its base. */
-    boolean owed() {
-        return hasFailed() || !underWay.isEmpty();
+    boolean needsSave() {
+        return hasFailed() || !inFlight.isEmpty();
     }
 
     boolean due(long nowNs) {
@@ -99,10 +99,10 @@ final class SaveRetry {
     }
 
     /** Returns a user-facing reason why the latest save failed, or an empty reason if it did not. */
-    Reason trouble() {
+    Reason failureReason() {
         if (failures == 0) {
             return Reason.NONE;
         }
-        return (atEnd ? ReasonCode.LAST_SAVE_FAILED : ReasonCode.SAVE_FAILED).of(step, why);
+        return (atEnd ? ReasonCode.LAST_SAVE_FAILED : ReasonCode.SAVE_FAILED).of(failedStep, lastFailure);
     }
 }

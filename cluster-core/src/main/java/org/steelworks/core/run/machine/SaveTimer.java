@@ -17,7 +17,7 @@ final class SaveTimer {
     private long stepsSinceMark;
     private long stepsBeforeMark;
     private int misses;
-    private long named = -1;
+    private long targetStep = -1;
 
     /** @param everyNs time between checkpoints, 0 for no timed ones */
     SaveTimer(long everyNs) {
@@ -47,23 +47,23 @@ final class SaveTimer {
 
     /** Chooses the step to save. */
     void name(long decided) {
-        named = decided + ((1 + stepsBeforeMark + stepsSinceMark) << misses);
+        targetStep = decided + ((1 + stepsBeforeMark + stepsSinceMark) << misses);
     }
 
     /** Returns the step that members are asked to save, or -1. */
-    long named() {
-        return named;
+    long targetStep() {
+        return targetStep;
     }
 
     /** Clears the chosen step, as members do when they enter a generation. */
-    void generation() {
-        named = -1;
+    void onGeneration() {
+        targetStep = -1;
     }
 
     /** Handles an abandoned checkpoint. If it was the timed one, a new step will be chosen. */
     void missed(long step) {
-        if (step == named) {
-            named = -1;
+        if (step == targetStep) {
+            targetStep = -1;
             misses = Math.min(MAX_DOUBLINGS, misses + 1);
         }
     }
@@ -71,8 +71,8 @@ final class SaveTimer {
     /** A checkpoint of any kind restarts the timer. */
     void published(long step, long nowNs) {
         savedNs = nowNs;
-        if (step >= named) {
-            named = -1;
+        if (step >= targetStep) {
+            targetStep = -1;
             misses = 0;
         }
     }

@@ -19,18 +19,18 @@ final class Standstill {
     /** The minimum idle timeout during a step. */
     static final long STEP_NS = 3_500_000_000L;
     /**
-     * Replaces {@link #STEP_NS} until {@link #ENOUGH_STEPS} steps are decided, because links are slow to open on a busy
+     * Replaces {@link #STEP_NS} until {@link #WARMUP_STEPS} steps are decided, because links are slow to open on a busy
      * machine.
      */
     static final long FIRST_STEPS_NS = 20_000_000_000L;
     /** The minimum idle timeout while a generation forms. */
     static final long FORMING_NS = 10_000_000_000L;
 
-    static final int ENOUGH_STEPS = 5;
+    static final int WARMUP_STEPS = 5;
     /** The feed reads from a disk and reports no progress, so members that wait for it get this many times the limit. */
     private static final int DATA_FACTOR = 4;
     /** A member that is not ready in this many consecutive generations is expelled. */
-    private static final int FORMING_TRIES = 3;
+    private static final int MAX_FORMING_ATTEMPTS = 3;
 
     private final StallLimit steps = new StallLimit();
     private final StallLimit forming = new StallLimit();
@@ -40,12 +40,12 @@ final class Standstill {
     private boolean firstStep;
     private boolean isForming;
     private int formingTries;
-    private long quietNs;
-    /** Time since a device worked. Unlike {@link #quietNs}, arriving bytes never reset it. */
+    private long idleNs;
+    /** Time since a device worked. Unlike {@link #idleNs}, arriving bytes never reset it. */
     private long withoutDeviceNs;
 
     /** A generation starts to form. */
-    void generation(List<Member> members) {
+    void onGeneration(List<Member> members) {
         Set<String> next = new HashSet<>();
         members.forEach(member -> next.add(member.worker().node()));
         if (!machines.containsAll(next)) {
@@ -66,11 +66,11 @@ final class Standstill {
     }
 
     /** Checks two consecutive heartbeats of a member for progress. */
-    void beat(Progress before, Progress now) {
+    void onHeartbeat(Progress before, Progress now) {
         if (now.activity().isWork() || now.done() != before.done()) {
             worked();
-        } else if (now.received() != before.received() && (isForming || stepsOnTheseMachines < ENOUGH_STEPS)) {
-            quietNs = 0;
+        } else if (now.received() != before.received() && (isForming || stepsOnTheseMachines < WARMUP_STEPS)) {
+            idleNs = 0;
         }
     }
 
@@ -90,26 +90,26 @@ final class Standstill {
     }
 
     private void restart() {
-        quietNs = 0;
+        idleNs = 0;
         withoutDeviceNs = 0;
     }
 
     /** Advances the idle timers by time during which the coordinator was able to receive messages. */
     void elapsed(long ns) {
-        quietNs += ns;
+        idleNs += ns;
         withoutDeviceNs += ns;
     }
 
     /** Returns the time since any member last worked. */
-    long quietNs() {
-        return quietNs;
+    long idleNs() {
+        return idleNs;
     }
 
     /** Whether the step has stalled. If so, the timeout doubles for the next attempt. */
     boolean stepStalls(List<Activity> activities) {
-        long floorNs = (decidedSteps < ENOUGH_STEPS ? FIRST_STEPS_NS : STEP_NS) * (firstStep ? 2 : 1);
+        long floorNs = (decidedSteps < WARMUP_STEPS ? FIRST_STEPS_NS : STEP_NS) * (firstStep ? 2 : 1);
         int factor = activities.contains(Activity.WAITING_FOR_DATA) ? DATA_FACTOR : 1;
-        boolean stalls = quietNs >= steps.limitNs(floorNs) * factor;
+        boolean stalls = idleNs >= steps.limitNs(floorNs) * factor;
         if (stalls) {
             steps.exceeded();
         }
@@ -117,7 +117,7 @@ final class Standstill {
     }
 
     boolean formingStalls() {
-        return quietNs >= forming.limitNs(FORMING_NS);
+        return idleNs >= forming.limitNs(FORMING_NS);
     }
 
     /**
@@ -130,7 +130,7 @@ final class Standstill {
         if (allLate) {
             forming.exceeded();
         }
-        formingTries = (formingTries + 1) % FORMING_TRIES;
+        formingTries = (formingTries + 1) % MAX_FORMING_ATTEMPTS;
         return formingTries == 0;
     }
 }

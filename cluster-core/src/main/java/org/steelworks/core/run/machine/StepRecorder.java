@@ -13,7 +13,7 @@ final class StepRecorder {
     private final RunSaves saves;
     private final LastStep last;
     /** The last recorded step if it lacks its validation, otherwise -1. */
-    private long unvalidated = -1;
+    private long unvalidatedStep = -1;
 
     StepRecorder(RunPlanSettings settings, CoordinatorPort port, RunHistory history, RunSaves saves, LastStep last) {
         this.settings = settings;
@@ -23,10 +23,10 @@ final class StepRecorder {
         this.last = last;
     }
 
-    void record(List<StableStep> fresh) {
-        if (!fresh.isEmpty()) {
-            fresh.forEach(step -> saves.recorded(step.step()));
-            port.record(fresh);
+    void record(List<StableStep> newSteps) {
+        if (!newSteps.isEmpty()) {
+            newSteps.forEach(step -> saves.recorded(step.step()));
+            port.record(newSteps);
         }
     }
 
@@ -36,19 +36,19 @@ final class StepRecorder {
         StableStep decision = last.decision(settings.bucketElements().length, settings.digestFold());
         Double validation = last.validation();
         if (decision != null) {
-            List<StableStep> fresh = history.accept(List.of(decision));
-            if (!fresh.isEmpty()
+            List<StableStep> newSteps = history.accept(List.of(decision));
+            if (!newSteps.isEmpty()
                     && plan.validation() == BaseValidation.SKIP
                     && validation != null
                     && validation.isNaN()) {
-                unvalidated = step;
+                unvalidatedStep = step;
             }
-            record(fresh);
-        } else if (!history.knows(step)) {
+            record(newSteps);
+        } else if (!history.contains(step)) {
             return false;
         }
-        if (unvalidated == step && plan.validation() != BaseValidation.SKIP) {
-            unvalidated = -1;
+        if (unvalidatedStep == step && plan.validation() != BaseValidation.SKIP) {
+            unvalidatedStep = -1;
             if (validation != null) {
                 port.recordValidation(step, validation);
             }
@@ -65,11 +65,11 @@ final class StepRecorder {
 
     /** Marks {@code step} as recorded without its validation loss, or clears the mark if it is -1. */
     void validationMissing(long step) {
-        unvalidated = step;
+        unvalidatedStep = step;
     }
 
     boolean lacksValidation(long step) {
-        return unvalidated == step;
+        return unvalidatedStep == step;
     }
 
     /**

@@ -5,17 +5,17 @@ import org.steelworks.core.reason.Reason;
 /** Tracks why a run is ending before its last step, and how long a failed run may try to save a final checkpoint. */
 final class StopIntent {
     /**
-     * A failed run gives up on its final checkpoint after this long without progress, or after {@link #FAILING_SAVES}
+     * A failed run gives up on its final checkpoint after this long without progress, or after {@link #MAX_FINAL_SAVE_FAILURES}
      * failed saves.
      */
-    private static final long FAILING_NS = 80_000_000_000L;
+    private static final long FINAL_SAVE_TIMEOUT_NS = 80_000_000_000L;
 
-    private static final int FAILING_SAVES = 3;
+    private static final int MAX_FINAL_SAVE_FAILURES = 3;
 
     private final RunSaves saves;
-    private Reason ending = Reason.NONE;
+    private Reason endReason = Reason.NONE;
     private Reason failure = Reason.NONE;
-    private long failUntilNs;
+    private long saveDeadlineNs;
     /** The number of saves that had already failed when the end was requested. */
     private int failuresBeforeEnd;
 
@@ -25,7 +25,7 @@ final class StopIntent {
 
     /** Whether the run ends with a checkpoint of its last decided step. */
     boolean isEnding() {
-        return !ending.isEmpty();
+        return !endReason.isEmpty();
     }
 
     /** Whether the run will end as failed rather than stopped. */
@@ -34,27 +34,27 @@ final class StopIntent {
     }
 
     Reason reason() {
-        return ending;
+        return endReason;
     }
 
     Reason failure() {
         return failure;
     }
 
-    void end(Reason why) {
+    void end(Reason reason) {
         if (!isEnding()) {
             failuresBeforeEnd = saves.failures();
         }
-        ending = why;
+        endReason = reason;
     }
 
-    void fail(Reason why, long nowNs) {
-        failure = why;
-        failUntilNs = nowNs + FAILING_NS;
+    void fail(Reason reason, long nowNs) {
+        failure = reason;
+        saveDeadlineNs = nowNs + FINAL_SAVE_TIMEOUT_NS;
     }
 
     void resume() {
-        ending = Reason.NONE;
+        endReason = Reason.NONE;
     }
 
     /**
@@ -63,13 +63,13 @@ final class StopIntent {
      */
     boolean givesUpSaving(boolean workersBusy, long nowNs) {
         if (workersBusy || saves.isPublishing()) {
-            failUntilNs = nowNs + FAILING_NS;
+            saveDeadlineNs = nowNs + FINAL_SAVE_TIMEOUT_NS;
         }
-        return nowNs >= failUntilNs || saves.failures() - failuresBeforeEnd >= FAILING_SAVES;
+        return nowNs >= saveDeadlineNs || saves.failures() - failuresBeforeEnd >= MAX_FINAL_SAVE_FAILURES;
     }
 
     /** Returns why saves are failing. A run that is ending reports only failures since the end was requested. */
     Reason saveTrouble() {
-        return isEnding() && saves.failures() == failuresBeforeEnd ? Reason.NONE : saves.trouble();
+        return isEnding() && saves.failures() == failuresBeforeEnd ? Reason.NONE : saves.failureReason();
     }
 }

@@ -55,26 +55,26 @@ final class StopRound {
         return answers.containsKey(member) && answers.size() > 1;
     }
 
-    List<StopReport> answers(List<Member> of) {
-        return of.stream().map(answers::get).toList();
+    List<StopReport> answers(List<Member> members) {
+        return members.stream().map(answers::get).toList();
     }
 
     /**
-     * Selects up to {@code seats} members, preferring members of the previous generation, then workers that have state,
+     * Selects up to {@code maxMembers} members, preferring members of the previous generation, then workers that have state,
      * then new workers.
      *
-     * @param old the previous generation, or null
+     * @param previous the previous generation, or null
      */
-    List<Member> seated(int seats, Generation old) {
+    List<Member> selectMembers(int maxMembers, Generation previous) {
         List<Member> order = new ArrayList<>(answers.keySet());
-        order.sort((a, b) -> Integer.compare(rank(a, old), rank(b, old)));
-        List<Member> taken = new ArrayList<>(order.subList(0, Math.min(seats, order.size())));
-        taken.sort(null);
-        return taken;
+        order.sort((a, b) -> Integer.compare(rank(a, previous), rank(b, previous)));
+        List<Member> selected = new ArrayList<>(order.subList(0, Math.min(maxMembers, order.size())));
+        selected.sort(null);
+        return selected;
     }
 
-    private int rank(Member member, Generation old) {
-        if (old != null && old.indexOf(member) >= 0) {
+    private int rank(Member member, Generation previous) {
+        if (previous != null && previous.indexOf(member) >= 0) {
             return 0;
         }
         return answers.get(member).decided() >= 0 ? 1 : 2;

@@ -10,20 +10,20 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Detects stragglers. A member is slow when its leaves take at least {@link #SLOW} times the median of the other
- * members, in two consecutive reports. It is steady again when they take less than {@link #STEADY} times the median,
+ * Detects stragglers. A member is slow when its leaves take at least {@link #SLOW_FACTOR} times the median of the other
+ * members, in two consecutive reports. It is steady again when they take less than {@link #STEADY_FACTOR} times the median,
  * also twice in a row. Members report every few steps and give the time of their fastest step, so a single pause does
  * not count.
  */
 final class StragglerRule {
-    static final int SLOW = 3;
-    static final int STEADY = 2;
-    private static final int TIMES = 2;
+    static final int SLOW_FACTOR = 3;
+    static final int STEADY_FACTOR = 2;
+    private static final int REQUIRED_REPORTS = 2;
     /** Smaller differences are noise, as seen with small models. */
-    private static final long LEAST_NS = 20_000_000;
+    private static final long MIN_DIFFERENCE_NS = 20_000_000;
 
     private final Map<Member, Long> leavesNs = new HashMap<>();
-    private final Map<Member, Integer> turns = new HashMap<>();
+    private final Map<Member, Integer> consecutiveReports = new HashMap<>();
     private final Set<Member> slow = new HashSet<>();
 
     /**
@@ -40,22 +40,22 @@ final class StragglerRule {
      * @param members the number of members in the generation
      * @return the change in status, or null if there is none
      */
-    Finding said(Member member, long ns, int members) {
+    Finding onReport(Member member, long ns, int members) {
         leavesNs.put(member, ns);
         if (leavesNs.size() < members || members < 2) {
             return null;
         }
-        long others = middleOfOthers(member);
+        long medianNs = medianOfOthers(member);
         boolean isSlow = slow.contains(member);
-        boolean other = isSlow ? ns < STEADY * others : ns >= SLOW * others && ns - others >= LEAST_NS;
-        if (!other) {
-            turns.remove(member);
+        boolean crossedThreshold = isSlow ? ns < STEADY_FACTOR * medianNs : ns >= SLOW_FACTOR * medianNs && ns - medianNs >= MIN_DIFFERENCE_NS;
+        if (!crossedThreshold) {
+            consecutiveReports.remove(member);
             return null;
         }
-        if (turns.merge(member, 1, Integer::sum) < TIMES) {
+        if (consecutiveReports.merge(member, 1, Integer::sum) < REQUIRED_REPORTS) {
             return null;
         }
-        turns.remove(member);
+        consecutiveReports.remove(member);
         if (isSlow) {
             slow.remove(member);
             return new Finding(false, ReasonCode.STEADY.of());
@@ -65,11 +65,11 @@ final class StragglerRule {
                 true,
                 ReasonCode.SLOW.of(
                         String.format(Locale.ROOT, "%.3g", ns / 1e9),
-                        String.format(Locale.ROOT, "%.3g", others / 1e9),
-                        Math.round((double) ns / Math.max(1, others))));
+                        String.format(Locale.ROOT, "%.3g", medianNs / 1e9),
+                        Math.round((double) ns / Math.max(1, medianNs))));
     }
 
-    private long middleOfOthers(Member member) {
+    private long medianOfOthers(Member member) {
         long[] others = leavesNs.entrySet().stream()
                 .filter(entry -> !entry.getKey().equals(member))
                 .mapToLong(Map.Entry::getValue)

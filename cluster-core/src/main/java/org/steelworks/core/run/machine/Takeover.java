@@ -68,16 +68,16 @@ public final class Takeover {
         planner.skip(journalled.skipStep());
         recovering = true;
         journalled.generation().members().forEach(workers.missing()::add);
-        planner.because(ReasonCode.COORDINATOR_RESTARTED.of());
+        planner.setReason(ReasonCode.COORDINATOR_RESTARTED.of());
     }
 
     /**
      * Restores the durable state of data changes. Must be called before any input other than {@link #recover}.
      *
-     * @param waits whether some changes have not been assigned a step yet
+     * @param hasPending whether some changes have not been assigned a step yet
      */
-    public void data(DataPlace inForce, boolean waits) {
-        planner.recoverData(inForce, waits);
+    public void data(DataPlace current, boolean hasPending) {
+        planner.recoverData(current, hasPending);
     }
 
     /**
@@ -90,13 +90,13 @@ public final class Takeover {
 
     /** Forgets everything after {@code step}, where a new chapter begins. */
     void beginChapter(long step) {
-        history.forgetBehind(step);
+        history.truncateAfter(step);
         workers.missing().clear();
         generations.closeChapter();
         recorder.validationMissing(-1);
         planner.beginChapter();
         watch.forgetCrashes();
-        planner.because(ReasonCode.CHAPTER_BEGINS.of());
+        planner.setReason(ReasonCode.CHAPTER_BEGINS.of());
     }
 
     /**
@@ -127,9 +127,9 @@ public final class Takeover {
      * Returns why the generation recovered after a coordinator restart must be replaced even though all its members are
      * still training.
      */
-    Optional<Reason> whyOutdated() {
+    Optional<Reason> outdatedReason() {
         long lastStep = generations.plan().lastStep();
-        if (data.place().generation() > generations.number()) {
+        if (data.position().generation() > generations.number()) {
             // A data change became durable but its generation did not, so steps decided since then are invalid.
             return Optional.of(ReasonCode.DATA_CHANGED.of());
         } else if (intent.isEnding() && lastStep == settings.lastStep()) {
@@ -139,6 +139,6 @@ public final class Takeover {
         } else if (data.hasFeedMoved()) {
             return Optional.of(ReasonCode.FEED_MOVED.of());
         }
-        return data.waits() ? Optional.of(ReasonCode.DATA_CHANGED.of()) : Optional.empty();
+        return data.hasPending() ? Optional.of(ReasonCode.DATA_CHANGED.of()) : Optional.empty();
     }
 }

@@ -34,7 +34,7 @@ class CoordinatorMachineTest {
 
     /** Records the machine's effects. The tests supply the responses that a real coordinator would send. */
     private static final class Effects implements CoordinatorPort {
-        private final List<String> said = new ArrayList<>();
+        private final List<String> calls = new ArrayList<>();
         private GenerationPlan journalled;
         private DataPlace placed;
         private final List<RunNotice> events = new ArrayList<>();
@@ -42,7 +42,7 @@ class CoordinatorMachineTest {
 
         @Override
         public void stop(Member member, long number) {
-            said.add("stop " + member.worker().slot());
+            calls.add("stop " + member.worker().slot());
         }
 
         @Override
@@ -53,17 +53,17 @@ class CoordinatorMachineTest {
 
         @Override
         public void release(Member member, String reason) {
-            said.add("release " + member.worker().slot());
+            calls.add("release " + member.worker().slot());
         }
 
         @Override
         public void expel(Member member, Reason reason) {
-            said.add("expel " + member.worker().slot());
+            calls.add("expel " + member.worker().slot());
         }
 
         @Override
         public void expelIfSilent(Member member, Reason reason) {
-            said.add("expel if silent " + member.worker().slot());
+            calls.add("expel if silent " + member.worker().slot());
         }
 
         @Override
@@ -78,7 +78,7 @@ class CoordinatorMachineTest {
 
         @Override
         public void findBase() {
-            said.add("find base");
+            calls.add("find base");
         }
 
         @Override
@@ -91,7 +91,7 @@ class CoordinatorMachineTest {
 
         @Override
         public void save(Member member, long generation, long step) {
-            said.add("save " + step);
+            calls.add("save " + step);
         }
 
         @Override
@@ -101,12 +101,12 @@ class CoordinatorMachineTest {
 
         @Override
         public void recordValidation(long step, double loss) {
-            said.add("validation of " + step + ": " + loss);
+            calls.add("validation of " + step + ": " + loss);
         }
 
         @Override
         public void part(WorkerProtocol.PartReport part, boolean timed) {
-            said.add("part of " + part.step() + (timed ? ", timed" : ""));
+            calls.add("part of " + part.step() + (timed ? ", timed" : ""));
         }
 
         @Override
@@ -114,12 +114,12 @@ class CoordinatorMachineTest {
 
         @Override
         public void ended(long step, boolean completed) {
-            said.add("ended at " + step);
+            calls.add("ended at " + step);
         }
 
         @Override
         public void failed(Reason reason) {
-            said.add("failed: " + reason);
+            calls.add("failed: " + reason);
         }
     }
 
@@ -148,9 +148,9 @@ class CoordinatorMachineTest {
     }
 
     /** Registers the workers, forms a generation from the initial weights and reports all members ready. */
-    private void run(Member... of) {
+    private void run(Member... workers) {
         members.clear();
-        members.addAll(List.of(of));
+        members.addAll(List.of(workers));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
         form();
     }
@@ -172,17 +172,17 @@ class CoordinatorMachineTest {
     /**
      * Advances time until the phase changes, by at most {@code seconds}.
      *
-     * @param beats returns the progress in a member's heartbeat, or null to send none
+     * @param heartbeats returns the progress in a member's heartbeat, or null to send none
      * @return the elapsed seconds
      */
-    private double pass(double seconds, Function<Member, Progress> beats) {
+    private double advanceTime(double seconds, Function<Member, Progress> heartbeats) {
         Phase phase = machine.phase();
         long fromNs = nowNs;
         machine.onTick(nowNs);
         while (machine.phase() == phase && nowNs - fromNs < seconds * SECOND) {
             nowNs += SECOND / 4;
             for (Member member : members) {
-                Progress progress = beats.apply(member);
+                Progress progress = heartbeats.apply(member);
                 if (progress != null) {
                     machine.onNotice(
                             member, new StepNotice.Heartbeat(machine.number(), progress, -1, List.of()), nowNs);
@@ -214,9 +214,9 @@ class CoordinatorMachineTest {
     @Faults(17)
     void shouldFailTheRunWhenWorkersKeepCrashingAtTheSameStep() {
         run(member(0, 1), member(1, 1));
-        for (int life = 2; life <= 3; life++) {
+        for (int incarnation = 2; incarnation <= 3; incarnation++) {
             machine.onCrashed(members.get(1), Reason.plain("illegal address in layer 3"), nowNs);
-            members.set(1, member(1, life));
+            members.set(1, member(1, incarnation));
             machine.onRegistered(members.get(1), 0, nowNs);
             form();
         }
@@ -224,7 +224,7 @@ class CoordinatorMachineTest {
         machine.onCrashed(members.get(0), Reason.plain("illegal address in layer 3"), nowNs);
         machine.onStopReport(members.get(1), machine.number(), StopReport.empty(), nowNs);
 
-        assertThat(effects.said.get(effects.said.size() - 1))
+        assertThat(effects.calls.get(effects.calls.size() - 1))
                 .startsWith("failed: 3 workers crashed in a row at step 1")
                 .endsWith("illegal address in layer 3");
     }
@@ -232,19 +232,19 @@ class CoordinatorMachineTest {
     @Test
     void shouldNotCountCrashesWithAStepBetweenOrKills() {
         run(member(0, 1), member(1, 1));
-        for (int life = 2; life <= 8; life++) {
+        for (int incarnation = 2; incarnation <= 8; incarnation++) {
             machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), 1, List.of()), nowNs);
             machine.onCrashed(members.get(1), Reason.plain("out of memory"), nowNs);
-            members.set(1, member(1, life));
+            members.set(1, member(1, incarnation));
             machine.onRegistered(members.get(1), 0, nowNs);
             form();
             machine.onExited(members.get(1), Reason.plain("was killed (signal 9)"), nowNs);
-            members.set(1, member(1, life + 100));
+            members.set(1, member(1, incarnation + 100));
             machine.onRegistered(members.get(1), 0, nowNs);
             form();
         }
 
-        assertThat(effects.said).noneMatch(said -> said.startsWith("failed"));
+        assertThat(effects.calls).noneMatch(calls -> calls.startsWith("failed"));
     }
 
     @Test
@@ -253,28 +253,28 @@ class CoordinatorMachineTest {
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
         plan();
 
-        assertThat(pass(1800, member -> member.equals(members.get(0)) ? busy(Activity.LOADING) : idle(member)))
+        assertThat(advanceTime(1800, member -> member.equals(members.get(0)) ? busy(Activity.LOADING) : idle(member)))
                 .isEqualTo(1800);
-        assertThat(pass(1800, member -> Progress.NONE.plusReceived(nowNs))).isEqualTo(1800);
+        assertThat(advanceTime(1800, member -> Progress.NONE.plusReceived(nowNs))).isEqualTo(1800);
 
-        assertThat(pass(60, this::idle)).isBetween(10.0, 10.5);
+        assertThat(advanceTime(60, this::idle)).isBetween(10.0, 10.5);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        assertThat(effects.said).noneMatch(said -> said.startsWith("expel"));
+        assertThat(effects.calls).noneMatch(calls -> calls.startsWith("expel"));
     }
 
     @Test
-    void shouldLeaveOutWhoFallsSilentWhileOthersBecomeReady() {
+    void shouldExpelAMemberThatFallsSilentWhileOthersBecomeReady() {
         members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
         plan();
 
-        assertThat(pass(60, member -> member.equals(members.get(0)) ? busy(Activity.LOADING) : null))
+        assertThat(advanceTime(60, member -> member.equals(members.get(0)) ? busy(Activity.LOADING) : null))
                 .isBetween(3.5, 3.75);
-        assertThat(effects.said).contains("expel if silent 1").doesNotContain("expel 0", "expel if silent 0");
+        assertThat(effects.calls).contains("expel if silent 1").doesNotContain("expel 0", "expel if silent 0");
     }
 
     @Test
-    void shouldWaitLongerWhereNobodyIsReadyInTimeAndReportTheFifthGeneration() {
+    void shouldDoubleTheReadyTimeoutAndReportTheFifthFailedGeneration() {
         members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
 
@@ -282,7 +282,7 @@ class CoordinatorMachineTest {
         while (waits.size() < 6) {
             assertThat(reasons(RunNotice.Type.REPEATING)).isEmpty();
             plan();
-            waits.add((long) pass(1000, this::idle));
+            waits.add((long) advanceTime(1000, this::idle));
             if (machine.phase() == Phase.WAITING) {
                 // The worker processes were restarted.
                 members.replaceAll(member -> member(member.worker().slot(), member.incarnation() + 1));
@@ -297,19 +297,19 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldLeaveOutAWorkerThatNeverEntersAndNotThoseThatWaitForIt() {
+    void shouldExpelOnlyTheWorkerThatNeverEntersTheGeneration() {
         members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
 
         for (int attempt = 0; attempt < 3; attempt++) {
             plan();
-            pass(1000, member -> {
+            advanceTime(1000, member -> {
                 machine.onNotice(members.get(1), new StepNotice.Heartbeat(0, Progress.NONE, -1, List.of()), nowNs);
                 return member.equals(members.get(0)) ? Progress.NONE : null;
             });
         }
 
-        assertThat(effects.said).filteredOn(said -> said.startsWith("expel")).containsExactly("expel 1");
+        assertThat(effects.calls).filteredOn(calls -> calls.startsWith("expel")).containsExactly("expel 1");
     }
 
     @Test
@@ -317,16 +317,16 @@ class CoordinatorMachineTest {
     void shouldLeaveOutWhoDoesNotAnswerStopButNotWhenItWasItselfHeldUp() {
         run(member(0, 1), member(1, 1));
         machine.onNotice(members.get(0), new StepNotice.Overdue(machine.number(), 1, List.of(1)), nowNs);
-        pass(1, this::idle);
+        advanceTime(1, this::idle);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
 
         nowNs += 60 * SECOND;
         machine.onTick(nowNs);
-        assertThat(effects.said).noneMatch(said -> said.startsWith("expel"));
+        assertThat(effects.calls).noneMatch(calls -> calls.startsWith("expel"));
 
         machine.onStopReport(members.get(0), machine.number(), StopReport.empty(), nowNs);
-        assertThat(pass(60, this::idle)).isBetween(3.5, 3.75);
-        assertThat(effects.said).contains("expel 1").doesNotContain("expel 0");
+        assertThat(advanceTime(60, this::idle)).isBetween(3.5, 3.75);
+        assertThat(effects.calls).contains("expel 1").doesNotContain("expel 0");
     }
 
     @Test
@@ -334,8 +334,8 @@ class CoordinatorMachineTest {
     void shouldFindOutWhenAllWorkersHang() {
         run(member(0, 1), member(1, 1));
 
-        assertThat(pass(60, member -> null)).isBetween(10.0, 10.25);
-        assertThat(effects.said).contains("expel if silent 0", "expel if silent 1");
+        assertThat(advanceTime(60, member -> null)).isBetween(10.0, 10.25);
+        assertThat(effects.calls).contains("expel if silent 0", "expel if silent 1");
     }
 
     @Test
@@ -345,7 +345,7 @@ class CoordinatorMachineTest {
         machine = new CoordinatorMachine(settings(1), effects, 0, 0);
         run(member(0, 1));
 
-        assertThat(pass(60, member -> null)).isBetween(5.0, 5.25);
+        assertThat(advanceTime(60, member -> null)).isBetween(5.0, 5.25);
         assertThat(reasons(RunNotice.Type.EXPELLED)).containsExactly("no heartbeat for 5 s");
     }
 
@@ -354,16 +354,16 @@ class CoordinatorMachineTest {
     void shouldScaleTheTimeUntilADeviceIsHungWithItsLongestKernelCall() {
         run(member(0, 1), member(1, 1));
         // calls of 60 s, in which only the CPU time advances
-        pass(600, member -> new Progress(Activity.COMPUTING, nowNs / (60 * SECOND), nowNs, 0));
+        advanceTime(600, member -> new Progress(Activity.COMPUTING, nowNs / (60 * SECOND), nowNs, 0));
         decide(1);
         assertThat(reasons(RunNotice.Type.WORKING))
                 .first()
                 .isEqualTo("no new step for 30 s; the workers are computing gradients");
 
         Progress blocked = busy(Activity.VALIDATING);
-        assertThat(pass(1000, member -> member.equals(members.get(1)) ? blocked : idle(member)))
+        assertThat(advanceTime(1000, member -> member.equals(members.get(1)) ? blocked : idle(member)))
                 .isBetween(3 * 60.0, 4 * 60.0);
-        assertThat(effects.said).contains("expel 1").doesNotContain("expel 0");
+        assertThat(effects.calls).contains("expel 1").doesNotContain("expel 0");
         assertThat(reasons(RunNotice.Type.EXPELLED))
                 .singleElement()
                 .asString()
@@ -371,15 +371,15 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldGiveAKernelCallThatWasTakenForHungTwiceTheTime() {
+    void shouldDoubleTheKernelTimeoutAfterASuspectedHang() {
         run(member(0, 1), member(1, 1));
         Function<Member, Progress> endless = member -> new Progress(Activity.COMPUTING, 1, nowNs, 0);
-        assertThat(pass(1000, member -> member.equals(members.get(1)) ? endless.apply(member) : idle(member)))
+        assertThat(advanceTime(1000, member -> member.equals(members.get(1)) ? endless.apply(member) : idle(member)))
                 .isBetween(300.0, 301.0);
 
         members.remove(1);
         form();
-        assertThat(pass(1000, endless)).isBetween(600.0, 601.0);
+        assertThat(advanceTime(1000, endless)).isBetween(600.0, 601.0);
     }
 
     @Test
@@ -387,24 +387,24 @@ class CoordinatorMachineTest {
         run(member(0, 1), member(1, 1));
         Function<Member, Progress> receiving = member -> Progress.NONE.plusReceived(nowNs);
         for (int step = 1; step <= 6; step++) {
-            assertThat(pass(100, receiving)).isEqualTo(100);
+            assertThat(advanceTime(100, receiving)).isEqualTo(100);
             decide(step);
         }
 
-        assertThat(pass(1000, receiving))
+        assertThat(advanceTime(1000, receiving))
                 .as("a link that has become much slower")
                 .isBetween(300.0, 400.0);
         assertThat(reasons(RunNotice.Type.STOPPING)).last().isEqualTo("step 7 did not end in time");
     }
 
     @Test
-    void shouldNameAStepToSaveAndAnotherIfAMemberHeardOfItTooLate() {
+    void shouldRequestALaterSaveIfAMemberReceivedTheRequestTooLate() {
         run(member(0, 1), member(1, 1));
         decide(7);
-        pass(3599, member -> busy(Activity.COMPUTING));
-        assertThat(effects.said).noneMatch(said -> said.startsWith("save"));
-        pass(2, member -> busy(Activity.COMPUTING));
-        assertThat(effects.said).contains("save 8");
+        advanceTime(3599, member -> busy(Activity.COMPUTING));
+        assertThat(effects.calls).noneMatch(calls -> calls.startsWith("save"));
+        advanceTime(2, member -> busy(Activity.COMPUTING));
+        assertThat(effects.calls).contains("save 8");
 
         decide(9);
         List<StableStep> steps = LongStream.rangeClosed(1, 8)
@@ -412,21 +412,21 @@ class CoordinatorMachineTest {
                 .toList();
         machine.onNotice(members.get(0), new StepNotice.Stable(1, 9, steps), nowNs);
         machine.onNotice(members.get(0), new StepNotice.Heartbeat(1, Progress.NONE, 8, List.of()), nowNs);
-        pass(1, member -> busy(Activity.COMPUTING));
-        long named = Long.parseLong(effects.said.get(effects.said.size() - 1).substring("save ".length()));
-        assertThat(named).isGreaterThan(10);
+        advanceTime(1, member -> busy(Activity.COMPUTING));
+        long requestedStep = Long.parseLong(effects.calls.get(effects.calls.size() - 1).substring("save ".length()));
+        assertThat(requestedStep).isGreaterThan(10);
 
         machine.saves()
                 .onPart(
-                        new WorkerProtocol.Saved(new RunId("r"), members.get(0), 1, named, named, "f", 1, List.of()),
+                        new WorkerProtocol.Saved(new RunId("r"), members.get(0), 1, requestedStep, requestedStep, "f", 1, List.of()),
                         nowNs);
-        assertThat(effects.said).contains("part of " + named + ", timed");
+        assertThat(effects.calls).contains("part of " + requestedStep + ", timed");
         assertThat(reasons(RunNotice.Type.CHECKPOINT_FAILED)).isEmpty();
         assertThat(machine.number()).isOne();
     }
 
     @Test
-    void shouldLeaveOutAtOnceWhomAllOthersMiss() {
+    void shouldImmediatelyExpelAMemberThatAllOthersReportMissing() {
         machine = new CoordinatorMachine(settings(3), effects, 0, 0);
         run(member(0, 1), member(1, 1), member(2, 1));
         machine.onTick(nowNs);
@@ -435,7 +435,7 @@ class CoordinatorMachineTest {
 
         machine.onNotice(members.get(2), new StepNotice.Overdue(machine.number(), 1, List.of(1)), nowNs);
 
-        assertThat(effects.said).contains("expel 1");
+        assertThat(effects.calls).contains("expel 1");
         machine.onStopReport(members.get(0), machine.number(), StopReport.empty(), nowNs);
         machine.onStopReport(members.get(2), machine.number(), StopReport.empty(), nowNs);
         assertThat(machine.phase()).as("nobody waits for its answer").isNotEqualTo(Phase.STOPPING);
@@ -445,8 +445,8 @@ class CoordinatorMachineTest {
     void shouldWaitForTheMembersOfARecoveredPlanBeforeItGoesBackToACheckpoint() {
         run(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
-        Effects later = new Effects();
-        CoordinatorMachine successor = new CoordinatorMachine(settings(2), later, 0, 0);
+        Effects successorEffects = new Effects();
+        CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 0, 0);
         successor.takeover().recover(plan, false, false);
 
         successor.onRegistered(member(2, 1), 0, nowNs);
@@ -456,16 +456,16 @@ class CoordinatorMachineTest {
         successor.onRegistered(member(1, 1), plan.generation().number(), nowNs);
 
         assertThat(successor.phase()).isEqualTo(Phase.RUNNING);
-        assertThat(later.said).doesNotContain("find base");
+        assertThat(successorEffects.calls).doesNotContain("find base");
     }
 
     /** Returns the report of a member that holds the full state of a step and has received no acknowledgements. */
-    private static StopReport at(long step, long enteredIn) {
-        return at(step, enteredIn, 1);
+    private static StopReport reportAt(long step, long enteredIn) {
+        return reportAt(step, enteredIn, 1);
     }
 
     /** @param unrecorded the first step that has not been acknowledged to the member */
-    private static StopReport at(long step, long enteredIn, long unrecorded) {
+    private static StopReport reportAt(long step, long enteredIn, long unrecorded) {
         BitSet all = new BitSet();
         all.set(0);
         List<Decision> known = LongStream.rangeClosed(unrecorded, step)
@@ -480,31 +480,31 @@ class CoordinatorMachineTest {
 
     private void stopAt(long step, long enteredIn) {
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(member -> machine.onStopReport(member, machine.number(), at(step, enteredIn), nowNs));
+        members.forEach(member -> machine.onStopReport(member, machine.number(), reportAt(step, enteredIn), nowNs));
     }
 
     @Test
-    void shouldTakeDataInBehindTheLastDecidedStepWithAllItsMembers() {
+    void shouldAddDataAfterTheLastDecidedStepAndKeepAllMembers() {
         run(member(0, 1), member(1, 1));
 
-        machine.onDataWaits(nowNs);
+        machine.onDataChanged(nowNs);
         stopAt(7, 1);
 
         assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
         assertThat(effects.journalled.data()).isEqualTo(effects.placed);
         assertThat(effects.journalled.generation().members()).isEqualTo(members);
-        assertThat(effects.said).noneMatch(said -> said.startsWith("expel"));
+        assertThat(effects.calls).noneMatch(calls -> calls.startsWith("expel"));
         machine.onJournaled(2, nowNs);
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
         assertThat(machine.phase()).as("once").isEqualTo(Phase.RUNNING);
     }
 
     @Test
-    void shouldTakeDataInThatCameWhileAGenerationWasFormed() {
+    void shouldAddDataThatArrivedWhileAGenerationWasForming() {
         run(member(0, 1), member(1, 1));
-        machine.onDataWaits(nowNs);
+        machine.onDataChanged(nowNs);
         stopAt(7, 1);
-        machine.onDataWaits(nowNs);
+        machine.onDataChanged(nowNs);
         machine.onJournaled(2, nowNs);
         assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
@@ -515,10 +515,10 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldNotGoOnFromAStepThatWasComputedWithoutTheData() {
+    void shouldNotResumeFromAStepComputedWithoutTheNewData() {
         run(member(0, 1), member(1, 1));
-        machine.onDataWaits(nowNs);
-        machine.onStopReport(members.get(0), machine.number(), at(7, 1), nowNs);
+        machine.onDataChanged(nowNs);
+        machine.onStopReport(members.get(0), machine.number(), reportAt(7, 1), nowNs);
         machine.onExited(members.get(1), Reason.plain("cut off"), nowNs);
         machine.onJournaled(2, nowNs);
         assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
@@ -527,17 +527,17 @@ class CoordinatorMachineTest {
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         machine.onRegistered(members.get(1), 1, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
-        machine.onStopReport(members.get(0), machine.number(), at(8, 2), nowNs);
-        machine.onStopReport(members.get(1), machine.number(), at(9, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.number(), reportAt(8, 2), nowNs);
+        machine.onStopReport(members.get(1), machine.number(), reportAt(9, 1), nowNs);
 
         assertThat(effects.journalled.base().step()).isEqualTo(8);
     }
 
     @Test
-    void shouldLetAWorkerInBetweenStepsAndShareOutAnewOnceItHasItsState() {
+    void shouldAdmitAWorkerBetweenStepsAndRebalanceOnceItHasItsState() {
         run(member(0, 1), member(1, 1));
         machine.onExited(members.get(1), Reason.plain("killed"), nowNs);
-        machine.onStopReport(members.get(0), machine.number(), at(7, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.number(), reportAt(7, 1), nowNs);
         machine.onJournaled(2, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         members.set(1, member(1, 2));
@@ -549,7 +549,7 @@ class CoordinatorMachineTest {
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
 
-        machine.onStopReport(members.get(0), 2, at(8, 2), nowNs);
+        machine.onStopReport(members.get(0), 2, reportAt(8, 2), nowNs);
         machine.onStopReport(members.get(1), 2, StopReport.empty(), nowNs);
         assertThat(effects.journalled.generation().holders().get(0)).containsExactly(0, 1);
         machine.onJournaled(3, nowNs);
@@ -561,26 +561,26 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldHaveDataInForceAfterItsOwnRestart() {
+    void shouldKeepDataChangesAfterACoordinatorRestart() {
         run(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
-        Effects later = new Effects();
-        CoordinatorMachine successor = new CoordinatorMachine(settings(2), later, 7, 0);
+        Effects successorEffects = new Effects();
+        CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 7, 0);
         successor.takeover().recover(plan, false, false);
         successor.takeover().data(new DataPlace(7, 2), false);
         members.forEach(member -> successor.onRegistered(member, 0, nowNs));
-        successor.onStopReport(members.get(0), 1, at(7, 1), nowNs);
-        successor.onStopReport(members.get(1), 1, at(8, 1), nowNs);
-        assertThat(later.journalled.base().step())
+        successor.onStopReport(members.get(0), 1, reportAt(7, 1), nowNs);
+        successor.onStopReport(members.get(1), 1, reportAt(8, 1), nowNs);
+        assertThat(successorEffects.journalled.base().step())
                 .as("what was made durable counts")
                 .isEqualTo(7);
-        assertThat(later.placed).as("they have their place").isNull();
+        assertThat(successorEffects.placed).as("they have their place").isNull();
 
         Effects other = new Effects();
         CoordinatorMachine elsewhere = new CoordinatorMachine(settings(2), other, 7, 0);
         elsewhere.takeover().data(new DataPlace(5, 40), true);
         members.forEach(member -> elsewhere.onRegistered(member, 0, nowNs));
-        members.forEach(member -> elsewhere.onStopReport(member, 0, at(8, 0), nowNs));
+        members.forEach(member -> elsewhere.onStopReport(member, 0, reportAt(8, 0), nowNs));
         assertThat(other.journalled.base().step())
                 .as("generations of another cluster's journal say nothing of this one's")
                 .isEqualTo(8);
@@ -588,28 +588,28 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldTellMembersThatStillTrainWhereTheirBlocksComeFromNow() {
+    void shouldFormANewGenerationWhenTheFeedHasMoved() {
         run(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
-        Effects later = new Effects();
-        CoordinatorMachine successor = new CoordinatorMachine(settings(2), later, 5, 0);
+        Effects successorEffects = new Effects();
+        CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 5, 0);
         successor.takeover().recover(plan, false, true);
         successor.takeover().data(DataPlace.NONE, false);
         members.forEach(member -> successor.onRegistered(member, 1, nowNs));
         assertThat(successor.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(member -> successor.onStopReport(member, 1, at(7, 1), nowNs));
+        members.forEach(member -> successor.onStopReport(member, 1, reportAt(7, 1), nowNs));
 
-        assertThat(later.journalled.base()).isEqualTo(new Base(7, 7, Base.Source.MEMBERS, ""));
-        assertThat(later.journalled.generation().members()).isEqualTo(members);
-        assertThat(later.journalled.reason()).contains("another node");
+        assertThat(successorEffects.journalled.base()).isEqualTo(new Base(7, 7, Base.Source.MEMBERS, ""));
+        assertThat(successorEffects.journalled.generation().members()).isEqualTo(members);
+        assertThat(successorEffects.journalled.reason()).contains("another node");
     }
 
     @Test
-    void shouldComputeAgainWhatOnlyFilesHadThatAreGone() {
+    void shouldRecomputeStepsRecordedOnlyInLostFiles() {
         run(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
-        Effects later = new Effects();
-        CoordinatorMachine successor = new CoordinatorMachine(settings(2), later, 5, 4);
+        Effects successorEffects = new Effects();
+        CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 5, 4);
         successor.takeover().recover(plan, false, false);
         members.forEach(member -> successor.onRegistered(member, 1, nowNs));
         assertThat(successor.phase()).isEqualTo(Phase.RUNNING);
@@ -617,15 +617,15 @@ class CoordinatorMachineTest {
         // The member has received acknowledgements for steps 6 and 7.
         List<StableStep> known = List.of(StableStep.unmeasured(decision(8)));
         successor.onNotice(members.get(0), new StepNotice.Stable(1, 9, known), nowNs);
-        members.forEach(member -> successor.onStopReport(member, 1, at(9, 1, 8), nowNs));
+        members.forEach(member -> successor.onStopReport(member, 1, reportAt(9, 1, 8), nowNs));
 
-        assertThat(later.said).contains("find base");
+        assertThat(successorEffects.calls).contains("find base");
         successor.onBaseFound(Base.checkpoint(4, 4, "step-4"), Reason.plain("the newest checkpoint"), nowNs);
-        assertThat(later.journalled.reason()).contains("steps 6 to 7 were recorded in files that are gone");
-        assertThat(later.journalled.base().step()).isEqualTo(4);
+        assertThat(successorEffects.journalled.reason()).contains("steps 6 to 7 were recorded in files that are gone");
+        assertThat(successorEffects.journalled.base().step()).isEqualTo(4);
     }
 
-    private static Member on(String node, long incarnation) {
+    private static Member memberOn(String node, long incarnation) {
         return new Member(new WorkerId(node, 0), incarnation);
     }
 
@@ -637,10 +637,10 @@ class CoordinatorMachineTest {
                 .mapToObj(step -> StableStep.unmeasured(decision(step)))
                 .toList();
         machine.onNotice(holder, new StepNotice.Stable(1, 10, steps), nowNs);
-        effects.said.clear();
-        pass(60, member -> null);
-        assertThat(effects.said).containsExactly("expel if silent 0");
-        assertThat(pass(600, member -> null)).as("seconds without any worker").isEqualTo(600);
+        effects.calls.clear();
+        advanceTime(60, member -> null);
+        assertThat(effects.calls).containsExactly("expel if silent 0");
+        assertThat(advanceTime(600, member -> null)).as("seconds without any worker").isEqualTo(600);
         members.set(0, stale);
         machine.onRegistered(stale, 0, nowNs);
         stopAt(4, 1);
@@ -651,12 +651,12 @@ class CoordinatorMachineTest {
     @Test
     @Faults(35)
     void shouldWaitForAHolderThatWasCutOffAndLoseNoStep() {
-        loseTheHolder(on("a", 1), on("b", 1));
-        assertThat(pass(100, this::idle)).isEqualTo(100);
+        loseTheHolder(memberOn("a", 1), memberOn("b", 1));
+        assertThat(advanceTime(100, this::idle)).isEqualTo(100);
 
-        machine.onRegistered(on("a", 1), 1, nowNs);
-        machine.onStopReport(on("b", 1), 1, at(4, 1), nowNs);
-        machine.onStopReport(on("a", 1), 1, at(10, 1), nowNs);
+        machine.onRegistered(memberOn("a", 1), 1, nowNs);
+        machine.onStopReport(memberOn("b", 1), 1, reportAt(4, 1), nowNs);
+        machine.onStopReport(memberOn("a", 1), 1, reportAt(10, 1), nowNs);
 
         assertThat(effects.journalled.base().step()).isEqualTo(10);
         assertThat(effects.journalled.base().source()).isEqualTo(Base.Source.MEMBERS);
@@ -664,9 +664,9 @@ class CoordinatorMachineTest {
 
     @Test
     void shouldRollBackWhenTheHolderStaysAwayForTwoMinutes() {
-        loseTheHolder(on("a", 1), on("b", 1));
+        loseTheHolder(memberOn("a", 1), memberOn("b", 1));
 
-        assertThat(pass(600, this::idle)).isEqualTo(120);
+        assertThat(advanceTime(600, this::idle)).isEqualTo(120);
         stopAt(4, 1);
 
         assertThat(machine.phase()).isIn(Phase.JOURNALING, Phase.FINDING_BASE);
@@ -674,10 +674,10 @@ class CoordinatorMachineTest {
 
     @Test
     void shouldNotWaitForAHolderWhoseMachineIsBackWithANewProcess() {
-        loseTheHolder(on("a", 1), on("b", 1));
+        loseTheHolder(memberOn("a", 1), memberOn("b", 1));
 
-        machine.onRegistered(on("a", 2), 0, nowNs);
-        machine.onStopReport(on("a", 2), 1, StopReport.empty(), nowNs);
+        machine.onRegistered(memberOn("a", 2), 0, nowNs);
+        machine.onStopReport(memberOn("a", 2), 1, StopReport.empty(), nowNs);
         stopAt(4, 1);
 
         assertThat(machine.phase()).isIn(Phase.JOURNALING, Phase.FINDING_BASE);
@@ -686,12 +686,12 @@ class CoordinatorMachineTest {
     @Test
     void shouldReplaceAWorkerThatReturnsWithTheStateOfAnotherHistory() {
         run(member(0, 1), member(1, 1));
-        machine.onDataWaits(nowNs);
+        machine.onDataChanged(nowNs);
 
-        machine.onStopReport(member(1, 1), 1, at(50, 7), nowNs);
-        machine.onStopReport(member(0, 1), 1, at(3, 1), nowNs);
+        machine.onStopReport(member(1, 1), 1, reportAt(50, 7), nowNs);
+        machine.onStopReport(member(0, 1), 1, reportAt(3, 1), nowNs);
 
-        assertThat(effects.said).contains("expel 1");
+        assertThat(effects.calls).contains("expel 1");
         assertThat(effects.journalled.base().step()).isEqualTo(3);
     }
 
@@ -726,9 +726,9 @@ class CoordinatorMachineTest {
         assertThat(effects.journalled.lastStep()).isEqualTo(7);
         assertThat(effects.journalled.snapshotBase()).isTrue();
         enterLast(7, 2);
-        assertThat(effects.said).doesNotContain("ended at 7");
+        assertThat(effects.calls).doesNotContain("ended at 7");
         machine.onPublished(7, nowNs);
-        assertThat(effects.said).contains("ended at 7");
+        assertThat(effects.calls).contains("ended at 7");
     }
 
     @Test
@@ -737,34 +737,34 @@ class CoordinatorMachineTest {
         machine.onRecorded(6, nowNs);
 
         machine.onLeaving(members.remove(1), Reason.plain("drained"), nowNs);
-        assertThat(effects.said).contains("release 1");
+        assertThat(effects.calls).contains("release 1");
         machine.onLeaving(members.get(0), Reason.plain("drained"), nowNs);
         stopAt(7, 1);
         enterLast(7, 2);
         assertThat(effects.journalled.snapshotBase()).isTrue();
-        assertThat(effects.said).doesNotContain("release 0");
+        assertThat(effects.calls).doesNotContain("release 0");
 
         machine.onPublished(7, nowNs);
-        assertThat(effects.said).contains("release 0").doesNotContain("ended at 7");
+        assertThat(effects.calls).contains("release 0").doesNotContain("ended at 7");
         assertThat(machine.phase()).isEqualTo(Phase.WAITING);
     }
 
     @Test
-    void shouldNotHaveAJoinerCopyStateThatIsOnlySaved() {
+    void shouldExcludeAJoinerFromASaveOnlyGeneration() {
         run(member(0, 1), member(1, 1));
 
         machine.onSuspended(nowNs);
-        machine.onStopReport(members.get(0), machine.number(), at(7, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.number(), reportAt(7, 1), nowNs);
         machine.onStopReport(members.get(1), machine.number(), StopReport.empty(), nowNs);
 
         assertThat(effects.journalled.generation().members()).containsExactly(members.get(0));
     }
 
     @Test
-    void shouldEndAtOnceWhereNothingIsNewerThanTheCheckpoint() {
+    void shouldEndAtOnceIfNothingIsNewerThanTheCheckpoint() {
         CoordinatorMachine waiting = new CoordinatorMachine(settings(2), effects, 5, 5);
         waiting.onSuspended(nowNs);
-        assertThat(effects.said).containsExactly("ended at 5");
+        assertThat(effects.calls).containsExactly("ended at 5");
 
         members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
@@ -782,10 +782,10 @@ class CoordinatorMachineTest {
         machine.onFailure(Reason.plain("no blocks can be fed"), nowNs);
         stopAt(7, 1);
         enterLast(7, 2);
-        assertThat(effects.said).doesNotContain("failed: no blocks can be fed");
+        assertThat(effects.calls).doesNotContain("failed: no blocks can be fed");
         machine.onPublished(7, nowNs);
 
-        assertThat(effects.said).contains("failed: no blocks can be fed").doesNotContain("ended at 7");
+        assertThat(effects.calls).contains("failed: no blocks can be fed").doesNotContain("ended at 7");
     }
 
     @Test
@@ -807,7 +807,7 @@ class CoordinatorMachineTest {
             }
         }
 
-        assertThat(effects.said.get(effects.said.size() - 1))
+        assertThat(effects.calls.get(effects.calls.size() - 1))
                 .startsWith("failed: no blocks can be fed; the checkpoint of step 7 could not be written:"
                         + " No space left on device");
         assertThat(nowNs).isLessThan(100 * SECOND);

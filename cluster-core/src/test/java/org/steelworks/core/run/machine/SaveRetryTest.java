@@ -20,7 +20,7 @@ class SaveRetryTest {
     }
 
     @Test
-    void shouldTryAgainAfterPausesThatDoubleUpToABound() {
+    void shouldRetryWithBoundedExponentialBackoff() {
         assertThat(pauseAfterFailure(true)).isEqualTo(2);
         assertThat(pauseAfterFailure(true)).isEqualTo(4);
         assertThat(pauseAfterFailure(true)).isEqualTo(8);
@@ -36,18 +36,18 @@ class SaveRetryTest {
     }
 
     @Test
-    void shouldSayWhyThereIsNoCheckpointUntilThereIsOne() {
-        assertThat(saves.trouble().english()).isEmpty();
+    void shouldReportTheFailureUntilACheckpointIsPublished() {
+        assertThat(saves.failureReason().english()).isEmpty();
         saves.failed(40, Reason.plain("No space left on device"), false, 0);
-        assertThat(saves.trouble())
+        assertThat(saves.failureReason())
                 .hasToString("the checkpoint of step 40 could not be written: No space left on device;"
                         + " training continues and it is tried again");
         saves.published(60, 0);
-        assertThat(saves.trouble().english()).isEmpty();
+        assertThat(saves.failureReason().english()).isEmpty();
     }
 
     @Test
-    void shouldLeaveASaveAloneThatIsStillBeingWritten() {
+    void shouldNotRetryWhileASaveIsInFlight() {
         saves.begun(20);
         saves.begun(40);
         saves.failed(40, Reason.plain("the save of step 20 is still in flight"), true, 0);
@@ -61,12 +61,12 @@ class SaveRetryTest {
     }
 
     @Test
-    void shouldOweACheckpointThatANewGenerationEnded() {
+    void shouldRepeatASaveInterruptedByANewGeneration() {
         saves.begun(20);
-        assertThat(saves.owed()).isTrue();
-        saves.generation(23);
+        assertThat(saves.needsSave()).isTrue();
+        saves.onGeneration(23);
         assertThat(saves.due(Long.MAX_VALUE)).as("it is being written").isFalse();
         saves.published(23, 0);
-        assertThat(saves.owed()).isFalse();
+        assertThat(saves.needsSave()).isFalse();
     }
 }

@@ -15,10 +15,10 @@ class StragglerRuleTest {
     private final StragglerRule rule = new StragglerRule();
 
     /** Reports the times of all three members and returns the finding for the last one. */
-    private StragglerRule.Finding turn(long last) {
-        assertThat(rule.said(member(0), 100 * MS, 3)).isNull();
-        assertThat(rule.said(member(1), 120 * MS, 3)).isNull();
-        return rule.said(member(2), last * MS, 3);
+    private StragglerRule.Finding reportRound(long lastMemberMs) {
+        assertThat(rule.onReport(member(0), 100 * MS, 3)).isNull();
+        assertThat(rule.onReport(member(1), 120 * MS, 3)).isNull();
+        return rule.onReport(member(2), lastMemberMs * MS, 3);
     }
 
     private static Member member(int slot) {
@@ -26,23 +26,23 @@ class StragglerRuleTest {
     }
 
     @Test
-    void shouldNameWhoIsSlowTwiceInARowAndTellWhenThatIsOver() {
-        assertThat(turn(1000)).isNull();
-        assertThat(turn(1000)).isEqualTo(new StragglerRule.Finding(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
-        assertThat(turn(1000)).as("said once").isNull();
-        assertThat(turn(110)).isNull();
-        assertThat(turn(110)).isEqualTo(new StragglerRule.Finding(false, ReasonCode.STEADY.of()));
+    void shouldReportAStragglerAndItsRecoveryAfterTwoReportsEach() {
+        assertThat(reportRound(1000)).isNull();
+        assertThat(reportRound(1000)).isEqualTo(new StragglerRule.Finding(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
+        assertThat(reportRound(1000)).as("said once").isNull();
+        assertThat(reportRound(110)).isNull();
+        assertThat(reportRound(110)).isEqualTo(new StragglerRule.Finding(false, ReasonCode.STEADY.of()));
     }
 
     @Test
-    void shouldNotNameWhoPausedOnceIsALittleSlowerOrAlone() {
+    void shouldIgnoreSinglePausesSmallSlowdownsAndLoneMembers() {
         for (int i = 0; i < 5; i++) {
-            assertThat(turn(1000)).isNull();
-            assertThat(turn(250)).isNull();
+            assertThat(reportRound(1000)).isNull();
+            assertThat(reportRound(250)).isNull();
         }
         StragglerRule alone = new StragglerRule();
         for (int i = 0; i < 5; i++) {
-            assertThat(alone.said(member(0), 1000 * MS, 1)).isNull();
+            assertThat(alone.onReport(member(0), 1000 * MS, 1)).isNull();
         }
     }
 }

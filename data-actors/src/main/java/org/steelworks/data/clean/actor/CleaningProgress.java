@@ -13,7 +13,7 @@ import org.steelworks.data.read.unit.UnitLedger;
 final class CleaningProgress {
     private final int unitsTotal;
     private final long bytesTotal;
-    private final Map<String, Long> bytesInWork = new HashMap<>();
+    private final Map<String, Long> bytesInProgress = new HashMap<>();
     private int unitsDone;
     private long bytesDone;
     private long documents;
@@ -37,12 +37,12 @@ final class CleaningProgress {
      * Records the bytes that an attempt has read. The count is capped, because some formats read past the unit's end.
      */
     void read(String attempt, Unit unit, long bytes) {
-        bytesInWork.put(attempt, Math.min(unit.bytes(), bytes));
+        bytesInProgress.put(attempt, Math.min(unit.bytes(), bytes));
     }
 
     /** Discards the partial progress of an attempt that has ended. */
-    void over(String attempt) {
-        bytesInWork.remove(attempt);
+    void attemptEnded(String attempt) {
+        bytesInProgress.remove(attempt);
     }
 
     void searching(int stage, int stages, int tasksDone, int tasks) {
@@ -53,9 +53,9 @@ final class CleaningProgress {
         finishing = ReasonCode.PREPARE_PUBLISHING.of(unitsWritten, unitsTotal);
     }
 
-    PrepareProgress now(int nodes, Reason heldUp) {
-        long partly = bytesInWork.values().stream().mapToLong(Long::longValue).sum();
+    PrepareProgress snapshot(int nodes, Reason blockedReason) {
+        long partialBytes = bytesInProgress.values().stream().mapToLong(Long::longValue).sum();
         return new PrepareProgress(
-                unitsDone, unitsTotal, bytesDone + partly, bytesTotal, documents, kept, nodes, heldUp, finishing);
+                unitsDone, unitsTotal, bytesDone + partialBytes, bytesTotal, documents, kept, nodes, blockedReason, finishing);
     }
 }

@@ -14,15 +14,15 @@ import org.steelworks.data.clean.recipe.RecipeText;
  * use much memory. Thread-safe, but loading a recipe blocks other callers.
  */
 final class HostRecipes {
-    private final int kept;
+    private final int capacity;
     /** The least recently used comes first. */
     private final Map<RecipeText, RecipeFile> recipes = new LinkedHashMap<>(4, 0.75f, true);
 
     /** Either the operators of an order, or the reason why this node cannot do it. The other is null. */
     record Check(OperatorRecipe recipe, String obstacle) {}
 
-    HostRecipes(int kept) {
-        this.kept = kept;
+    HostRecipes(int capacity) {
+        this.capacity = capacity;
     }
 
     /** Checks that this node sees the order's files and models as they were planned. */
@@ -50,18 +50,18 @@ final class HostRecipes {
      * {@link RecipeText#read}.
      */
     synchronized RecipeFile of(RecipeText text) {
-        RecipeFile known = recipes.get(text);
-        if (known == null || known.recipe().changedModel().isPresent()) {
-            if (known == null && recipes.size() == kept) {
+        RecipeFile cached = recipes.get(text);
+        if (cached == null || cached.recipe().changedModel().isPresent()) {
+            if (cached == null && recipes.size() == capacity) {
                 recipes.remove(recipes.keySet().iterator().next());
             }
-            known = text.read();
-            recipes.put(text, known);
+            cached = text.read();
+            recipes.put(text, cached);
         }
-        return known;
+        return cached;
     }
 
-    synchronized void forget() {
+    synchronized void clear() {
         recipes.clear();
     }
 }

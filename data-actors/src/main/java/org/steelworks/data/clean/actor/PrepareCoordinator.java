@@ -44,7 +44,7 @@ import org.steelworks.data.read.unit.UnitTracker;
  * Coordinates one preprocessing job. It assigns the units to this process or to the available data nodes and records
  * their completion. It then assigns the tasks of the duplicate search, stage by stage, and publishes the result.
  *
- * <p>A unit gets up to {@value #ATTEMPTS} attempts. An attempt does not count if the node left, refused it or was busy.
+ * <p>A unit gets up to {@value #MAX_ATTEMPTS} attempts. An attempt does not count if the node left, refused it or was busy.
  *
  * <p>A failed run ends once no unit is running in this process. Remote nodes abort their units themselves. Their late
  * writes are harmless, because the files are named after abandoned attempts.
@@ -52,19 +52,19 @@ import org.steelworks.data.read.unit.UnitTracker;
  * <p>Ledger writes block, so spawn this actor on the blocking dispatcher.
  */
 final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Command> {
-    static final int ATTEMPTS = 3;
+    static final int MAX_ATTEMPTS = 3;
 
     /** Two units overlap I/O with cleaning, and keep memory use at a few batches per thread. */
-    static final int UNITS_AT_A_TIME = 2;
+    static final int MAX_CONCURRENT_UNITS = 2;
 
     private static final Duration RETRY_AFTER = Duration.ofMillis(200);
-    private static final Duration BUSY = Duration.ofSeconds(1);
+    private static final Duration BUSY_RETRY_DELAY = Duration.ofSeconds(1);
 
     /**
      * The delay before retrying a node that refused a unit. It lets a shared file system catch up, yet picks up a
      * manual fix soon.
      */
-    private static final Duration UNFIT = Duration.ofSeconds(20);
+    private static final Duration UNFIT_RETRY_DELAY = Duration.ofSeconds(20);
 
     private static final String OWN_PROCESS = "own process";
 
@@ -80,7 +80,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private record Hosts(Set<ActorRef<UnitHost.Command>> reachable) implements Command {}
 
-    private record OpenAgain(String place) implements Command {}
+    private record OpenAgain(String host) implements Command {}
 
     private record TryAgain(int unit) implements Command {}
 
@@ -111,7 +111,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             BiConsumer<PrepareReport, Throwable> end) {}
 
     private final Work work;
-    private final UnitTracker book;
+    private final UnitTracker tracker;
     private final UnitNodes nodes = new UnitNodes();
     /** Runs units in this process. Null if data nodes run them. */
     private final PrepareFlow flow;
@@ -130,7 +130,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     /** Whether a thread prepares the next stage or publishes. */
     private boolean inStep;
 
-    private Optional<PrepareFailure> ending = Optional.empty();
+    private Optional<PrepareFailure> pendingFailure = Optional.empty();
 
     static Behavior<Command> create(Work work) {
         return Behaviors.setup(context -> new PrepareCoordinator(context, work));
@@ -142,17 +142,17 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         this.reports = context.messageAdapter(UnitReport.class, Reported::new);
         this.progress = new CleaningProgress(work.plan());
         Map<Integer, UnitLedger.Counts> earlier = work.ledger().done();
-        this.book = new UnitTracker(
+        this.tracker = new UnitTracker(
                 work.owner(),
                 work.plan().units().stream()
                         .map(Unit::number)
                         .filter(unit -> !earlier.containsKey(unit))
                         .toList(),
-                UNITS_AT_A_TIME);
+                MAX_CONCURRENT_UNITS);
         earlier.forEach((unit, counts) -> progress.done(work.plan().units().get(unit), counts));
-        if (work.places() instanceof UnitPlaces.OwnProcess own) {
-            this.flow = new PrepareFlow(work.plan(), work.folder(), work.store(), own.cleaning(), own.nanoClock());
-            book.open(OWN_PROCESS);
+        if (work.places() instanceof UnitPlaces.OwnProcess local) {
+            this.flow = new PrepareFlow(work.plan(), work.folder(), work.store(), local.executor(), local.nanoClock());
+            tracker.open(OWN_PROCESS);
         } else {
             this.flow = null;
             context.getSystem()
@@ -163,14 +163,14 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                                     Receptionist.Listing.class,
                                     listing -> new Hosts(listing.getServiceInstances(UnitHost.KEY)))));
         }
-        handOut();
+        dispatch();
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Reported.class, this::onReported)
-                .onMessage(ChildOver.class, this::onChildOver)
+                .onMessage(ChildOver.class, this::onChildStopped)
                 .onMessage(Hosts.class, this::onHosts)
                 .onMessage(OpenAgain.class, this::onOpenAgain)
                 .onMessage(TryAgain.class, this::onTryAgain)
@@ -183,89 +183,89 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                 .build();
     }
 
-    private Behavior<Command> handOut() {
-        if (ending.isPresent()) {
+    private Behavior<Command> dispatch() {
+        if (pendingFailure.isPresent()) {
             return endWhenIdle();
         }
-        book.deal().forEach(stage == null ? this::begin : this::beginSearch);
-        tellProgress();
-        if (book.isAllDone() && !inStep) {
+        tracker.assign().forEach(stage == null ? this::begin : this::beginSearch);
+        reportProgress();
+        if (tracker.isAllDone() && !inStep) {
             advance();
         }
         return this;
     }
 
-    private void begin(UnitTracker.Deal deal) {
-        Unit unit = work.plan().units().get(deal.unit());
+    private void begin(UnitTracker.Deal assignment) {
+        Unit unit = work.plan().units().get(assignment.unit());
         if (work.places() instanceof UnitPlaces.DataNodes remote) {
-            send(deal, UnitOrder.of(work.plan(), work.folder(), remote.recipe(), unit, work.owner(), deal.attempt()));
+            send(assignment, UnitOrder.of(work.plan(), work.folder(), remote.recipe(), unit, work.owner(), assignment.attempt()));
         } else {
-            spawn(deal, UnitActor.create(flow, unit, deal.attempt(), reports));
+            spawn(assignment, UnitActor.create(flow, unit, assignment.attempt(), reports));
         }
     }
 
-    private void beginSearch(UnitTracker.Deal deal) {
-        SearchTask task = new SearchTask(stage, deal.unit());
+    private void beginSearch(UnitTracker.Deal assignment) {
+        SearchTask task = new SearchTask(stage, assignment.unit());
         if (work.places() instanceof UnitPlaces.DataNodes remote) {
-            send(deal, UnitOrder.of(work.plan(), work.folder(), remote.recipe(), task, work.owner(), deal.attempt()));
+            send(assignment, UnitOrder.of(work.plan(), work.folder(), remote.recipe(), task, work.owner(), assignment.attempt()));
         } else {
             List<Deduplicator> deduplicators =
                     SearchGroup.deduplicators(work.plan()).get(stage.group());
-            SearchWork search = new SearchWork(work.folder(), deduplicators, task, deal.attempt(), tasksPerPlace());
-            searches.put(deal.attempt(), search.start(reports));
+            SearchWork search = new SearchWork(work.folder(), deduplicators, task, assignment.attempt(), tasksPerHost());
+            searches.put(assignment.attempt(), search.start(reports));
         }
     }
 
     /** A data node returns the tasks for which it has no thread. */
-    private int tasksPerPlace() {
+    private int tasksPerHost() {
         int tasks = Math.min(SearchWork.MAX_CONCURRENT, stage.size());
         return flow == null ? tasks : Math.min(tasks, work.plan().spec().parallelism());
     }
 
-    private void send(UnitTracker.Deal deal, UnitOrder order) {
-        spawn(deal, RemoteUnit.create(nodes.host(deal.place()), order, reports));
+    private void send(UnitTracker.Deal assignment, UnitOrder order) {
+        spawn(assignment, RemoteUnit.create(nodes.host(assignment.node()), order, reports));
     }
 
-    private void spawn(UnitTracker.Deal deal, Behavior<?> attempt) {
-        ActorRef<?> child = getContext().spawn(attempt, "unit-" + deal.attempt());
-        children.put(deal.attempt(), child);
-        getContext().watchWith(child, new ChildOver(deal.attempt()));
+    private void spawn(UnitTracker.Deal assignment, Behavior<?> attempt) {
+        ActorRef<?> child = getContext().spawn(attempt, "unit-" + assignment.attempt());
+        children.put(assignment.attempt(), child);
+        getContext().watchWith(child, new ChildOver(assignment.attempt()));
     }
 
     private Behavior<Command> onReported(Reported reported) {
         UnitReport report = reported.report();
-        OptionalInt unit = book.unit(report.attempt());
+        OptionalInt unit = tracker.unit(report.attempt());
         if (unit.isEmpty()) {
             return this;
         }
         if (report instanceof UnitReport.Read read) {
             progress.read(read.attempt(), work.plan().units().get(unit.getAsInt()), read.bytes());
-            tellProgress();
+            reportProgress();
             return this;
         }
-        String place = book.place(report.attempt());
+        String host = tracker.node(report.attempt());
         if (report instanceof UnitReport.Done end) {
             return onDone(end, unit.getAsInt());
         }
         if (report instanceof UnitReport.Failed failed) {
-            return onFailed(failed.attempt(), unit.getAsInt(), place, failed.reason());
+            return onFailed(failed.attempt(), unit.getAsInt(), host, failed.reason());
         }
-        return onReturned((UnitReport.Returned) report, unit.getAsInt(), place);
+        return onReturned((UnitReport.Returned) report, unit.getAsInt(), host);
     }
 
     private Behavior<Command> onDone(UnitReport.Done end, int number) {
-        if (flow == null && !isThere(number)) {
+        if (flow == null && !outputExists(number)) {
             return onFailed(
                     end.attempt(),
                     number,
-                    book.place(end.attempt()),
+                    tracker.node(end.attempt()),
                     "its output is not in " + work.folder().folder()
                             + " here; the output path must lead to the same files on all data nodes");
         }
-        book.done(end.attempt());
+        tracker.done(end.attempt());
         forget(end.attempt());
         if (stage != null) {
-            return searched(tasksDone + 1);
+            return onSearchProgress(tasksDone + 1);
         }
         try {
             work.ledger().append(number, end.tally());
@@ -276,12 +276,12 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                     e);
         }
         progress.done(work.plan().units().get(number), work.ledger().done().get(number));
-        return handOut();
+        return dispatch();
     }
 
-    private boolean isThere(int number) {
+    private boolean outputExists(int number) {
         return stage == null
-                ? SharedFiles.isThere(work.folder(), work.plan().units().get(number))
+                ? SharedFiles.outputExists(work.folder(), work.plan().units().get(number))
                 : SearchFolder.of(work.folder()).isDone(new SearchTask(stage, number));
     }
 
@@ -303,29 +303,29 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private void forget(String attempt) {
         searches.remove(attempt);
-        progress.over(attempt);
+        progress.attemptEnded(attempt);
         ActorRef<?> child = children.remove(attempt);
         if (child != null) {
             getContext().unwatch(child);
         }
     }
 
-    private void tellProgress() {
-        Reason heldUp = book.isHeldUp() && book.working().isEmpty() ? nodes.obstacle() : Reason.NONE;
-        work.listener().progress(progress.now((int) book.busyPlaces(), heldUp));
+    private void reportProgress() {
+        Reason blockedReason = tracker.isHeldUp() && tracker.working().isEmpty() ? nodes.obstacle() : Reason.NONE;
+        work.listener().progress(progress.snapshot((int) tracker.busyNodes(), blockedReason));
     }
 
-    private Behavior<Command> onFailed(String attempt, int number, String place, String reason) {
-        int failures = book.failed(attempt).orElseThrow();
+    private Behavior<Command> onFailed(String attempt, int number, String host, String reason) {
+        int failures = tracker.failed(attempt).orElseThrow();
         forget(attempt);
-        if (ending.isPresent()) {
+        if (pendingFailure.isPresent()) {
             return endWhenIdle();
         }
         Optional<String> changedModel = changedModel();
         if (changedModel.isPresent()) {
             return fail(changedModel.get(), null);
         }
-        if (failures >= ATTEMPTS) {
+        if (failures >= MAX_ATTEMPTS) {
             return fail(
                     describe(number) + " failed " + failures + " times: " + reason
                             + "; remove the cause, then start again: finished work is kept",
@@ -333,40 +333,40 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         }
         getContext().getLog().warn("unit {} of {} failed and is tried again: {}", number, origin(number), reason);
         if (flow == null) {
-            tell(What.FAILED, place, ReasonCode.UNIT_RETRIED.of(number, origin(number), reason));
+            reportNodeEvent(What.FAILED, host, ReasonCode.UNIT_RETRIED.of(number, origin(number), reason));
         }
         getContext()
                 .scheduleOnce(RETRY_AFTER.multipliedBy(failures), getContext().getSelf(), new TryAgain(number));
-        return handOut();
+        return dispatch();
     }
 
-    private Behavior<Command> onReturned(UnitReport.Returned returned, int number, String place) {
+    private Behavior<Command> onReturned(UnitReport.Returned returned, int number, String host) {
         if (returned.why() == UnitReport.Why.UNFIT) {
             Optional<String> changed = changedModel()
-                    .or(() -> stage == null ? changedHere(work.plan().units().get(number)) : Optional.empty());
+                    .or(() -> stage == null ? detectInputChange(work.plan().units().get(number)) : Optional.empty());
             if (changed.isPresent()) {
-                return onFailed(returned.attempt(), number, place, changed.get());
+                return onFailed(returned.attempt(), number, host, changed.get());
             }
         }
-        book.returned(returned.attempt());
+        tracker.returned(returned.attempt());
         forget(returned.attempt());
-        if (stage != null && returned.why() == UnitReport.Why.BUSY && book.full(place)) {
-            return handOut();
+        if (stage != null && returned.why() == UnitReport.Why.BUSY && tracker.markFull(host)) {
+            return dispatch();
         }
-        book.close(place);
+        tracker.close(host);
         switch (returned.why()) {
-            case BUSY -> later(BUSY, new OpenAgain(place));
+            case BUSY -> schedule(BUSY_RETRY_DELAY, new OpenAgain(host));
             case UNFIT -> {
                 // The node is retried repeatedly, so report each refusal only once.
-                if (nodes.refused(place, returned.reason())) {
-                    tell(What.REFUSED, place, Reason.plain(returned.reason()));
-                    tellMoved(number, place, ReasonCode.UNIT_REFUSED.of());
+                if (nodes.recordRefusal(host, returned.reason())) {
+                    reportNodeEvent(What.REFUSED, host, Reason.plain(returned.reason()));
+                    reportMoved(number, host, ReasonCode.UNIT_REFUSED.of());
                 }
-                later(UNFIT, new OpenAgain(place));
+                schedule(UNFIT_RETRY_DELAY, new OpenAgain(host));
             }
-            case LOST -> tellMoved(number, place, Reason.plain(returned.reason()));
+            case LOST -> reportMoved(number, host, Reason.plain(returned.reason()));
         }
-        return handOut();
+        return dispatch();
     }
 
     /** Checks the local model files. A change invalidates the finished work, so retrying would be pointless. */
@@ -378,7 +378,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     /** Checks the input file locally. If it has changed here too, the data node is not at fault. */
-    private static Optional<String> changedHere(Unit unit) {
+    private static Optional<String> detectInputChange(Unit unit) {
         try {
             return SharedFiles.difference(unit.file());
         } catch (IOException e) {
@@ -386,53 +386,53 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         }
     }
 
-    private void later(Duration pause, Command command) {
+    private void schedule(Duration pause, Command command) {
         getContext().scheduleOnce(pause, getContext().getSelf(), command);
     }
 
-    private void tellMoved(int number, String place, Reason why) {
-        tell(What.MOVED, place, ReasonCode.UNIT_MOVED.of(number, origin(number), why));
+    private void reportMoved(int number, String host, Reason reason) {
+        reportNodeEvent(What.MOVED, host, ReasonCode.UNIT_MOVED.of(number, origin(number), reason));
     }
 
-    private void tell(What what, String place, Reason reason) {
-        work.listener().node(new NodeNews(what, UnitNodes.name(place), reason));
+    private void reportNodeEvent(What what, String host, Reason reason) {
+        work.listener().node(new NodeNews(what, UnitNodes.name(host), reason));
     }
 
-    private Behavior<Command> onChildOver(ChildOver over) {
-        OptionalInt unit = book.unit(over.attempt());
+    private Behavior<Command> onChildStopped(ChildOver stopped) {
+        OptionalInt unit = tracker.unit(stopped.attempt());
         return unit.isEmpty()
                 ? this
                 : onFailed(
-                        over.attempt(),
+                        stopped.attempt(),
                         unit.getAsInt(),
-                        book.place(over.attempt()),
+                        tracker.node(stopped.attempt()),
                         "its actor ended without a result, see the log");
     }
 
     private Behavior<Command> onHosts(Hosts hosts) {
-        UnitNodes.Change change = nodes.listed(hosts.reachable());
-        change.vanished().forEach(place -> {
-            book.close(place);
-            tell(What.LOST, place, ReasonCode.DATA_NODE_GONE.of());
+        UnitNodes.Change change = nodes.update(hosts.reachable());
+        change.vanished().forEach(host -> {
+            tracker.close(host);
+            reportNodeEvent(What.LOST, host, ReasonCode.DATA_NODE_GONE.of());
         });
-        change.appeared().forEach(place -> {
-            book.open(place);
-            tell(What.JOINED, place, ReasonCode.DATA_NODE_READY.of());
+        change.appeared().forEach(host -> {
+            tracker.open(host);
+            reportNodeEvent(What.JOINED, host, ReasonCode.DATA_NODE_READY.of());
         });
-        return handOut();
+        return dispatch();
     }
 
     private Behavior<Command> onOpenAgain(OpenAgain again) {
-        nodes.forgiven(again.place());
-        if (nodes.host(again.place()) != null) {
-            book.open(again.place());
+        nodes.clearRefusal(again.host());
+        if (nodes.host(again.host()) != null) {
+            tracker.open(again.host());
         }
-        return handOut();
+        return dispatch();
     }
 
     private Behavior<Command> onTryAgain(TryAgain message) {
-        book.again(message.unit());
-        return handOut();
+        tracker.retry(message.unit());
+        return dispatch();
     }
 
     private void advance() {
@@ -447,7 +447,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private Behavior<Command> onNextStage(NextStage next) {
         inStep = false;
         stages = next.stages();
-        if (ending.isPresent()) {
+        if (pendingFailure.isPresent()) {
             return endWhenIdle();
         }
         if (next.missing().isEmpty()) {
@@ -455,14 +455,14 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             return onWritten(new Written(0));
         }
         stage = next.missing().get(0).stage();
-        book.next(next.missing().stream().map(SearchTask::number).toList(), tasksPerPlace());
-        return searched(stage.size() - next.missing().size());
+        tracker.startRound(next.missing().stream().map(SearchTask::number).toList(), tasksPerHost());
+        return onSearchProgress(stage.size() - next.missing().size());
     }
 
-    private Behavior<Command> searched(int tasks) {
+    private Behavior<Command> onSearchProgress(int tasks) {
         tasksDone = tasks;
         progress.searching(stages.indexOf(stage) + 1, stages.size(), tasksDone, stage.size());
-        return handOut();
+        return dispatch();
     }
 
     private void publish() {
@@ -491,7 +491,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private Behavior<Command> onWritten(Written written) {
         progress.publishing(written.units());
-        tellProgress();
+        reportProgress();
         return this;
     }
 
@@ -510,30 +510,30 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private Behavior<Command> fail(String message, Throwable cause) {
-        if (ending.isEmpty()) {
-            ending = Optional.of(new PrepareFailure(message, cause));
+        if (pendingFailure.isEmpty()) {
+            pendingFailure = Optional.of(new PrepareFailure(message, cause));
             if (flow != null) {
                 flow.abort();
                 searches.values().forEach(Runnable::run);
             } else {
-                book.working().forEach(this::giveUp);
+                tracker.working().forEach(this::abandon);
             }
         }
         return endWhenIdle();
     }
 
-    private void giveUp(String attempt) {
+    private void abandon(String attempt) {
         ActorRef<?> child = children.get(attempt);
-        book.returned(attempt);
+        tracker.returned(attempt);
         forget(attempt);
         getContext().stop(child);
     }
 
     private Behavior<Command> endWhenIdle() {
-        if (!book.working().isEmpty() || inStep) {
+        if (!tracker.working().isEmpty() || inStep) {
             return this;
         }
-        ending.ifPresent(failure -> work.end().accept(null, failure));
+        pendingFailure.ifPresent(failure -> work.end().accept(null, failure));
         return Behaviors.stopped();
     }
 

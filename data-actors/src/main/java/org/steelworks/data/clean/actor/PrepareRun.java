@@ -44,10 +44,10 @@ import org.steelworks.data.read.unit.UnitStore;
  */
 public final class PrepareRun {
     private static final String LOCK = ".prepare.lock";
-    private static final AtomicLong NUMBER = new AtomicLong();
+    private static final AtomicLong RUN_COUNTER = new AtomicLong();
 
     private final CompletableFuture<PrepareReport> report = new CompletableFuture<>();
-    private final AtomicBoolean stopAsked = new AtomicBoolean();
+    private final AtomicBoolean stopRequested = new AtomicBoolean();
     private final AtomicReference<ActorRef<PrepareCoordinator.Command>> coordinator = new AtomicReference<>();
 
     private final Runnable close;
@@ -75,9 +75,9 @@ public final class PrepareRun {
             ProgressListener listener,
             UnitStore store,
             LongSupplier nanoClock) {
-        ExecutorService cleaning = CleaningThreads.start(spec.parallelism());
-        PrepareRun run = new PrepareRun(PrepareSteps.IN_PROCESS, cleaning::shutdown);
-        run.start(spec, system, listener, store, new UnitPlaces.OwnProcess(cleaning, nanoClock));
+        ExecutorService executor = CleaningThreads.start(spec.parallelism());
+        PrepareRun run = new PrepareRun(PrepareSteps.IN_PROCESS, executor::shutdown);
+        run.start(spec, system, listener, store, new UnitPlaces.OwnProcess(executor, nanoClock));
         return run;
     }
 
@@ -111,7 +111,7 @@ public final class PrepareRun {
      * run has ended.
      */
     public void stop() {
-        stopAsked.set(true);
+        stopRequested.set(true);
         ActorRef<PrepareCoordinator.Command> started = coordinator.get();
         if (started != null) {
             started.tell(new PrepareCoordinator.Stop());
@@ -128,10 +128,10 @@ public final class PrepareRun {
             List<UnitFolder> others = folder.others();
             boolean otherRules = others.stream().anyMatch(other -> !other.hasRules(PreparePlan.OUTPUT_VERSION));
             folder.removeOthers();
-            Optional<PrepareReport> complete = complete(plan, listener);
-            if (complete.isPresent()) {
+            Optional<PrepareReport> findCompletedReport = findCompletedReport(plan, listener);
+            if (findCompletedReport.isPresent()) {
                 folder.remove();
-                end(lock, complete.get(), null);
+                end(lock, findCompletedReport.get(), null);
                 return;
             }
             if (!others.isEmpty()) {
@@ -141,7 +141,7 @@ public final class PrepareRun {
             UnitLedger ledger = UnitLedger.open(folder, plan.digest(), store);
             folder.markRules(PreparePlan.OUTPUT_VERSION);
             String owner = UUID.randomUUID().toString();
-            folder.own(owner);
+            folder.claim(owner);
             List<Unit> remaining = plan.units().stream()
                     .filter(unit -> !ledger.done().containsKey(unit.number()))
                     .toList();
@@ -176,7 +176,7 @@ public final class PrepareRun {
     }
 
     /** A finished result stays valid after the rules change, because shards and runs may have been made of it. */
-    private Optional<PrepareReport> complete(PreparePlan plan, ProgressListener listener) throws IOException {
+    private Optional<PrepareReport> findCompletedReport(PreparePlan plan, ProgressListener listener) throws IOException {
         Path out = plan.spec().out();
         for (String digest : plan.earlierDigests()) {
             Optional<PrepareReport> earlier = steps.complete(out, digest);
@@ -189,9 +189,9 @@ public final class PrepareRun {
     }
 
     private void spawn(PrepareCoordinator.Work work, ActorSystem<?> system) {
-        String name = "prepare-" + NUMBER.incrementAndGet();
+        String name = "prepare-" + RUN_COUNTER.incrementAndGet();
         coordinator.set(system.systemActorOf(PrepareCoordinator.create(work), name, DispatcherSelector.blocking()));
-        if (stopAsked.get()) {
+        if (stopRequested.get()) {
             coordinator.get().tell(new PrepareCoordinator.Stop());
         }
     }

@@ -24,9 +24,9 @@ public interface PrepareSteps {
         return PreparePlan.of(spec);
     }
 
-    /** See {@link ReportFile#complete}. */
+    /** See {@link ReportFile#readIfComplete}. */
     default Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
-        return ReportFile.complete(out, planDigest);
+        return ReportFile.readIfComplete(out, planDigest);
     }
 
     /** See {@link SearchGroup#plan}. */

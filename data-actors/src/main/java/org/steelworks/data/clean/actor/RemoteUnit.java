@@ -18,7 +18,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  */
 final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
     /** Much longer than a round trip, and much shorter than an acceptable wait for a unit. */
-    static final Duration REPEAT = Duration.ofSeconds(5);
+    static final Duration RESEND_INTERVAL = Duration.ofSeconds(5);
 
     sealed interface Command permits Told, Repeat {}
 
@@ -47,24 +47,24 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
         this.reportTo = reportTo;
         context.watch(host);
         host.tell(this.order);
-        timers.startTimerWithFixedDelay(new Repeat(), REPEAT);
+        timers.startTimerWithFixedDelay(new Repeat(), RESEND_INTERVAL);
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Told.class, this::onTold)
+                .onMessage(Told.class, this::onReported)
                 .onMessage(Repeat.class, this::onRepeat)
                 .onSignal(Terminated.class, this::onHostGone)
                 .build();
     }
 
-    private Behavior<Command> onTold(Told told) {
-        if (!told.report().attempt().equals(order.order().attempt())) {
+    private Behavior<Command> onReported(Told reported) {
+        if (!reported.report().attempt().equals(order.order().attempt())) {
             return this;
         }
-        reportTo.tell(told.report());
-        return told.report() instanceof UnitReport.Read ? this : Behaviors.stopped();
+        reportTo.tell(reported.report());
+        return reported.report() instanceof UnitReport.Read ? this : Behaviors.stopped();
     }
 
     private Behavior<Command> onRepeat(Repeat repeat) {

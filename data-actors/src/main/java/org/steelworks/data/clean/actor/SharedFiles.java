@@ -38,7 +38,7 @@ final class SharedFiles {
     }
 
     /** Whether the unit's output, written by another node, is visible on this node. */
-    static boolean isThere(UnitFolder folder, Unit unit) {
+    static boolean outputExists(UnitFolder folder, Unit unit) {
         return Files.isRegularFile(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS));
     }
 }

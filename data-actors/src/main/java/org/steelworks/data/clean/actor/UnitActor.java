@@ -33,12 +33,12 @@ final class UnitActor extends AbstractBehavior<UnitActor.Command> {
         this.attempt = attempt;
         this.reportTo = reportTo;
         context.pipeToSelf(
-                flow.run(unit, attempt, context.getSystem(), adding()),
+                flow.run(unit, attempt, context.getSystem(), progressCallback()),
                 (tally, failure) -> failure == null ? new Ended(tally) : new Broken(failure));
     }
 
     /** Returns a callback that reports the total bytes read. The stream never calls it concurrently. */
-    private LongConsumer adding() {
+    private LongConsumer progressCallback() {
         long[] read = {0};
         return bytes -> {
             read[0] += bytes;
@@ -49,19 +49,19 @@ final class UnitActor extends AbstractBehavior<UnitActor.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Ended.class, this::onEnded)
-                .onMessage(Broken.class, this::onBroken)
+                .onMessage(Ended.class, this::onCompleted)
+                .onMessage(Broken.class, this::onFailed)
                 .build();
     }
 
-    private Behavior<Command> onEnded(Ended ended) {
-        reportTo.tell(new UnitReport.Done(attempt, ended.tally()));
+    private Behavior<Command> onCompleted(Ended completed) {
+        reportTo.tell(new UnitReport.Done(attempt, completed.tally()));
         return Behaviors.stopped();
     }
 
-    private Behavior<Command> onBroken(Broken broken) {
-        getContext().getLog().debug("attempt {} failed", attempt, FailureText.cause(broken.cause()));
-        reportTo.tell(new UnitReport.Failed(attempt, FailureText.of(broken.cause())));
+    private Behavior<Command> onFailed(Broken failed) {
+        getContext().getLog().debug("attempt {} failed", attempt, FailureText.cause(failed.cause()));
+        reportTo.tell(new UnitReport.Failed(attempt, FailureText.of(failed.cause())));
         return Behaviors.stopped();
     }
 }

@@ -36,17 +36,17 @@ import org.steelworks.data.read.unit.DurableStore;
  * requester terminates, the attempt is aborted and forgotten.
  *
  * <p>To bound memory, the host rejects orders once it runs as many units as it has threads. That limit is at least
- * {@value #FEWEST}.
+ * {@value #MIN_CONCURRENT_UNITS}.
  */
 public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     /** The receptionist key of all hosts in the cluster. */
     public static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "unit-hosts");
 
     /** Two units overlap I/O with cleaning. */
-    private static final int FEWEST = 2;
+    private static final int MIN_CONCURRENT_UNITS = 2;
 
-    private static final int KEPT_RECIPES = 4;
-    private static final Duration LOOK_ROUND = Duration.ofMinutes(1);
+    private static final int CACHED_RECIPES = 4;
+    private static final Duration IDLE_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     /** A message to a host. */
     public sealed interface Command permits Do, Told, Checked, Over, AskerGone, LookRound {}
@@ -87,13 +87,13 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     private final UnitProcesses processes;
 
     private final LongSupplier nanoClock;
-    private final ExecutorService cleaning;
+    private final ExecutorService executor;
     private final Executor blocking;
     private final ActorRef<UnitReport> reports;
-    private final HostRecipes recipes = new HostRecipes(KEPT_RECIPES);
-    private final Map<String, Held> held = new HashMap<>();
+    private final HostRecipes recipes = new HostRecipes(CACHED_RECIPES);
+    private final Map<String, Held> attempts = new HashMap<>();
     /** Attempts that use memory and threads, including abandoned ones that have not stopped yet. */
-    private final Set<String> working = new HashSet<>();
+    private final Set<String> running = new HashSet<>();
 
     private boolean idle;
 
@@ -116,7 +116,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
      * Supervises a host. A failed host is replaced by a new actor instead of being restarted, so that its watchers see
      * the termination and no attempt runs twice.
      */
-    public static Behavior<Void> kept(Behavior<Command> host, Props props) {
+    public static Behavior<Void> supervised(Behavior<Command> host, Props props) {
         return Behaviors.setup(context -> {
             context.watch(context.spawnAnonymous(host, props));
             return Behaviors.receive(Void.class)
@@ -139,10 +139,10 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         this.threads = threads;
         this.processes = processes;
         this.nanoClock = nanoClock;
-        this.cleaning = CleaningThreads.start(threads);
+        this.executor = CleaningThreads.start(threads);
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         this.reports = context.messageAdapter(UnitReport.class, Told::new);
-        timers.startTimerWithFixedDelay(new LookRound(), LOOK_ROUND);
+        timers.startTimerWithFixedDelay(new LookRound(), IDLE_CHECK_INTERVAL);
         context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
     }
 
@@ -151,34 +151,34 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return newReceiveBuilder()
                 .onMessage(Do.class, this::onDo)
                 .onMessage(Checked.class, this::onChecked)
-                .onMessage(Told.class, this::onTold)
-                .onMessage(Over.class, this::onOver)
-                .onMessage(AskerGone.class, this::onAskerGone)
-                .onMessage(LookRound.class, this::onLookRound)
+                .onMessage(Told.class, this::onReported)
+                .onMessage(Over.class, this::onUnitStopped)
+                .onMessage(AskerGone.class, this::onRequesterTerminated)
+                .onMessage(LookRound.class, this::onIdleCheck)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
     }
 
     private Behavior<Command> onDo(Do order) {
         String attempt = order.order().attempt();
-        Held known = held.get(attempt);
+        Held known = attempts.get(attempt);
         if (known != null) {
             if (known.end != null) {
                 order.replyTo().tell(known.end);
             }
             return this;
         }
-        if (working.size() >= Math.max(FEWEST, processes == null ? threads : Math.min(threads, processes.parallel()))) {
+        if (running.size() >= Math.max(MIN_CONCURRENT_UNITS, processes == null ? threads : Math.min(threads, processes.parallel()))) {
             order.replyTo()
                     .tell(new UnitReport.Returned(
-                            attempt, UnitReport.Why.BUSY, "it has " + working.size() + " units in progress"));
+                            attempt, UnitReport.Why.BUSY, "it has " + running.size() + " units in progress"));
             return this;
         }
-        held.put(attempt, new Held(order));
-        working.add(attempt);
+        attempts.put(attempt, new Held(order));
+        running.add(attempt);
         getContext().watchWith(order.replyTo(), new AskerGone(attempt));
         if (processes != null) {
-            startInChild(held.get(attempt));
+            startInChild(attempts.get(attempt));
             return this;
         }
         getContext()
@@ -194,7 +194,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         UnitOrder order = attempt.order.order();
         String name = order.attempt();
         // processes cannot share a thread pool, so each unit gets its share when it starts
-        int share = (threads + working.size() - 1) / working.size();
+        int share = (threads + running.size() - 1) / running.size();
         getContext()
                 .pipeToSelf(
                         processes.start(
@@ -208,21 +208,21 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     }
 
     private Behavior<Command> onChecked(Checked checked) {
-        Held attempt = held.get(checked.attempt());
+        Held attempt = attempts.get(checked.attempt());
         if (attempt == null) {
-            working.remove(checked.attempt());
+            running.remove(checked.attempt());
         } else if (checked.obstacle() != null) {
-            working.remove(checked.attempt());
+            running.remove(checked.attempt());
             end(attempt, new UnitReport.Returned(checked.attempt(), UnitReport.Why.UNFIT, checked.obstacle()));
         } else if (attempt.order.order().search() != null) {
             attempt.abort = attempt.order
                     .order()
-                    .searchWork(checked.recipe(), Math.max(FEWEST, threads))
+                    .searchWork(checked.recipe(), Math.max(MIN_CONCURRENT_UNITS, threads))
                     .start(reports);
         } else {
             UnitOrder order = attempt.order.order();
             PrepareFlow flow = new PrepareFlow(
-                    order.plan(checked.recipe(), threads), order.unitFolder(), new DurableStore(), cleaning, nanoClock);
+                    order.plan(checked.recipe(), threads), order.unitFolder(), new DurableStore(), executor, nanoClock);
             attempt.abort = flow::abort;
             ActorRef<UnitActor.Command> unit =
                     getContext().spawnAnonymous(UnitActor.create(flow, order.unit(), checked.attempt(), reports));
@@ -231,18 +231,18 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return this;
     }
 
-    private Behavior<Command> onTold(Told told) {
-        Held attempt = held.get(told.report().attempt());
-        if (told.report() instanceof UnitReport.Read) {
+    private Behavior<Command> onReported(Told reported) {
+        Held attempt = attempts.get(reported.report().attempt());
+        if (reported.report() instanceof UnitReport.Read) {
             if (attempt != null) {
-                attempt.order.replyTo().tell(told.report());
+                attempt.order.replyTo().tell(reported.report());
             }
             return this;
         }
         // Free the slot before the requester receives the result and sends the next order.
-        working.remove(told.report().attempt());
+        running.remove(reported.report().attempt());
         if (attempt != null) {
-            end(attempt, told.report());
+            end(attempt, reported.report());
         }
         return this;
     }
@@ -252,17 +252,17 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         attempt.order.replyTo().tell(report);
     }
 
-    private Behavior<Command> onOver(Over over) {
-        working.remove(over.attempt());
-        Held attempt = held.get(over.attempt());
+    private Behavior<Command> onUnitStopped(Over stopped) {
+        running.remove(stopped.attempt());
+        Held attempt = attempts.get(stopped.attempt());
         if (attempt != null && attempt.end == null) {
-            end(attempt, new UnitReport.Failed(over.attempt(), "its actor ended without a result, see the node's log"));
+            end(attempt, new UnitReport.Failed(stopped.attempt(), "its actor ended without a result, see the node's log"));
         }
         return this;
     }
 
-    private Behavior<Command> onAskerGone(AskerGone gone) {
-        Held attempt = held.remove(gone.attempt());
+    private Behavior<Command> onRequesterTerminated(AskerGone gone) {
+        Held attempt = attempts.remove(gone.attempt());
         if (attempt != null && attempt.end == null) {
             getContext().getLog().info("attempt {} is abandoned: its coordinator is gone", gone.attempt());
             attempt.abandon();
@@ -270,17 +270,17 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return this;
     }
 
-    private Behavior<Command> onLookRound(LookRound round) {
-        if (idle && working.isEmpty()) {
-            recipes.forget();
+    private Behavior<Command> onIdleCheck(LookRound check) {
+        if (idle && running.isEmpty()) {
+            recipes.clear();
         }
-        idle = working.isEmpty();
+        idle = running.isEmpty();
         return this;
     }
 
     private Behavior<Command> onPostStop(PostStop signal) {
-        held.values().forEach(Held::abandon);
-        cleaning.shutdown();
+        attempts.values().forEach(Held::abandon);
+        executor.shutdown();
         return this;
     }
 }

@@ -24,31 +24,31 @@ final class UnitNodes {
     record Change(Set<String> appeared, Set<String> vanished) {}
 
     /** Updates the set of reachable hosts. A removed host may only be slow, and can reappear. */
-    Change listed(Set<ActorRef<UnitHost.Command>> reachable) {
-        Map<String, ActorRef<UnitHost.Command>> now = new HashMap<>();
-        reachable.forEach(host -> now.put(place(host), host));
-        Set<String> appeared = new HashSet<>(now.keySet());
+    Change update(Set<ActorRef<UnitHost.Command>> reachable) {
+        Map<String, ActorRef<UnitHost.Command>> current = new HashMap<>();
+        reachable.forEach(host -> current.put(hostId(host), host));
+        Set<String> appeared = new HashSet<>(current.keySet());
         appeared.removeAll(hosts.keySet());
         Set<String> vanished = new HashSet<>(hosts.keySet());
-        vanished.removeAll(now.keySet());
-        hosts.putAll(now);
+        vanished.removeAll(current.keySet());
+        hosts.putAll(current);
         hosts.keySet().removeAll(vanished);
         refusals.keySet().retainAll(hosts.keySet());
         return new Change(appeared, vanished);
     }
 
     /** Returns the host with this ID, or null if it is unreachable. */
-    ActorRef<UnitHost.Command> host(String place) {
-        return hosts.get(place);
+    ActorRef<UnitHost.Command> host(String hostId) {
+        return hosts.get(hostId);
     }
 
-    /** Records why a host refused work, until {@link #forgiven} is called. Returns whether the reason is new. */
-    boolean refused(String place, String reason) {
-        return !reason.equals(refusals.put(place, reason));
+    /** Records why a host refused work, until {@link #clearRefusal} is called. Returns whether the reason is new. */
+    boolean recordRefusal(String hostId, String reason) {
+        return !reason.equals(refusals.put(hostId, reason));
     }
 
-    void forgiven(String place) {
-        refusals.remove(place);
+    void clearRefusal(String hostId) {
+        refusals.remove(hostId);
     }
 
     /** Explains why no unit is running. */
@@ -57,19 +57,19 @@ final class UnitNodes {
             return ReasonCode.NO_DATA_NODE.of();
         }
         List<Reason> reasons = new ArrayList<>(List.of(ReasonCode.DATA_NODES_UNAVAILABLE.of()));
-        refusals.forEach((place, reason) -> reasons.add(ReasonCode.NAMED.of(name(place), reason)));
+        refusals.forEach((hostId, reason) -> reasons.add(ReasonCode.NAMED.of(name(hostId), reason)));
         int busy = hosts.size() - refusals.size();
         return Reason.all(reasons).and(busy > 0 ? ReasonCode.DATA_NODES_BUSY.of(busy) : Reason.NONE);
     }
 
-    private static String place(ActorRef<UnitHost.Command> host) {
+    private static String hostId(ActorRef<UnitHost.Command> host) {
         Address address = host.path().address();
         return (address.hasGlobalScope() ? address.hostPort().replaceFirst("^.*@", "") : "this node") + " "
                 + host.path().uid();
     }
 
     /** Returns the node address in a host ID, for display. */
-    static String name(String place) {
-        return place.substring(0, place.lastIndexOf(' '));
+    static String name(String hostId) {
+        return hostId.substring(0, hostId.lastIndexOf(' '));
     }
 }

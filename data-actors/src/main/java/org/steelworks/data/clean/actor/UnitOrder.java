@@ -131,14 +131,14 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
                 List.of(Path.of(piece.path())),
                 piece.format(),
                 new TextField(rules.textField()),
-                TextFiles.USUAL,
+                TextFiles.DEFAULT,
                 operators,
                 rules.recipeDigest());
         Path out = Path.of(folder).toAbsolutePath().getParent();
         PrepareSpec spec = PrepareSpec.of(List.of(set), out, parallelism)
                 .withRules(rules.reading())
                 .withTraceOf(rules.traceDocuments())
-                .withLongestLine(rules.longestLine());
+                .withMaxLineBytes(rules.longestLine());
         return new PreparePlan(spec, List.of(unit()), "", List.of(), List.of(), 0);
     }
 }

@@ -7,7 +7,7 @@ import org.steelworks.data.clean.recipe.RecipeText;
 /** Where the units of a preprocessing job run. */
 sealed interface UnitPlaces {
     /** Units run in the coordinator's process, on the given executor. */
-    record OwnProcess(Executor cleaning, LongSupplier nanoClock) implements UnitPlaces {}
+    record OwnProcess(Executor executor, LongSupplier nanoClock) implements UnitPlaces {}
 
     /**
      * Units run on the currently available data nodes.

@@ -52,13 +52,13 @@ public final class UnitWork {
             order.searchWork(check.recipe(), 1).run();
             return new Result(UnitTally.NONE, null);
         }
-        ExecutorService cleaning = CleaningThreads.start(threads);
+        ExecutorService executor = CleaningThreads.start(threads);
         try {
             PrepareFlow flow = new PrepareFlow(
                     order.plan(check.recipe(), threads),
                     order.unitFolder(),
                     new DurableStore(),
-                    cleaning,
+                    executor,
                     System::nanoTime);
             AtomicLong read = new AtomicLong();
             UnitTally tally = flow.run(
@@ -67,7 +67,7 @@ public final class UnitWork {
                     .join();
             return new Result(tally, null);
         } finally {
-            cleaning.shutdown();
+            executor.shutdown();
         }
     }
 }

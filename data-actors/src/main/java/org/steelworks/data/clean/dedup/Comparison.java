@@ -23,11 +23,11 @@ public final class Comparison {
         }
     }
 
-    String of(String text) {
-        String compared = lowercase ? PythonText.lower(text) : text;
+    String normalize(String text) {
+        String normalized = lowercase ? PythonText.lower(text) : text;
         return ignored.pattern().isEmpty()
-                ? compared
-                : ignored.matcher(compared).replaceAll("");
+                ? normalized
+                : ignored.matcher(normalized).replaceAll("");
     }
 
     @Override

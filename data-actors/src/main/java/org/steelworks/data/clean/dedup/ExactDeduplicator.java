@@ -32,14 +32,14 @@ public record ExactDeduplicator(boolean lowercase, boolean ignoreNonCharacter) i
 
     @Override
     public long[] signature(String text) {
-        String compared = lowercase ? PythonText.lower(text) : text;
-        compared = ignoreNonCharacter ? NON_CHARACTER.matcher(compared).replaceAll("") : compared;
-        byte[] bytes = PythonText.strip(compared).getBytes(StandardCharsets.UTF_8);
+        String normalized = lowercase ? PythonText.lower(text) : text;
+        normalized = ignoreNonCharacter ? NON_CHARACTER.matcher(normalized).replaceAll("") : normalized;
+        byte[] bytes = PythonText.strip(normalized).getBytes(StandardCharsets.UTF_8);
         return Digests.longs(Digests.md5().digest(bytes));
     }
 
     @Override
-    public Likeness likeness() {
+    public Likeness similarity() {
         return new Likeness.Equal();
     }
 }

@@ -27,10 +27,10 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
     private static final int HEADER = 1 + KEYS;
 
     /** Larger sets are compared by a sample of this size, which has a standard error of at most 0.016. */
-    private static final int SAMPLE = 1024;
+    private static final int SAMPLE_SIZE = 1024;
 
     /** Multiplies the shingle weight for texts with few distinct tokens. */
-    private static final int HEAVIER = 4;
+    private static final int MONOTONOUS_WEIGHT_FACTOR = 4;
 
     public JaccardDeduplicator {
         if (!(threshold >= 0.5 && threshold <= 1)) {
@@ -45,7 +45,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
 
     @Override
     public int signatureLongs(long first) {
-        return HEADER + ((int) Math.min(first, SAMPLE) + 1) / 2;
+        return HEADER + ((int) Math.min(first, SAMPLE_SIZE) + 1) / 2;
     }
 
     @Override
@@ -55,7 +55,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
         int[] set = set(shingles);
         if (2 * set.length < shingles.length && words.isMonotonous()) {
             // Texts with very few different tokens, such as tables of 0 and 1, all contain the same short shingles.
-            shingles = words.hashes(HEAVIER * WordShingles.WEIGHT);
+            shingles = words.hashes(MONOTONOUS_WEIGHT_FACTOR * WordShingles.WEIGHT);
             set = set(shingles);
         }
         long[] signature = new long[signatureLongs(set.length)];
@@ -67,7 +67,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
         for (long shingle : shingles) {
             signature[KEYS] += shingle;
         }
-        for (int i = 0; i < Math.min(set.length, SAMPLE); i++) {
+        for (int i = 0; i < Math.min(set.length, SAMPLE_SIZE); i++) {
             signature[HEADER + (i >> 1)] |= Integer.toUnsignedLong(set[i]) << ((i & 1) << 5);
         }
         return signature;
@@ -112,7 +112,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
     }
 
     @Override
-    public Likeness likeness() {
+    public Likeness similarity() {
         return new Likeness.Verified(KEYS, this::resembles);
     }
 
@@ -120,9 +120,9 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
         if (Math.min(a[0], b[0]) < threshold * Math.max(a[0], b[0])) {
             return false;
         }
-        int sizeA = (int) Math.min(a[0], SAMPLE);
-        int sizeB = (int) Math.min(b[0], SAMPLE);
-        int mostUnshared = 1 + (int) ((sizeA + sizeB) * (1 - threshold) / (1 + threshold));
+        int sizeA = (int) Math.min(a[0], SAMPLE_SIZE);
+        int sizeB = (int) Math.min(b[0], SAMPLE_SIZE);
+        int maxUnshared = 1 + (int) ((sizeA + sizeB) * (1 - threshold) / (1 + threshold));
         int i = 0;
         int j = 0;
         int shared = 0;
@@ -133,7 +133,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
                 shared++;
                 i++;
                 j++;
-            } else if (i + j - 2 * shared >= mostUnshared) {
+            } else if (i + j - 2 * shared >= maxUnshared) {
                 return false;
             } else if (x < y) {
                 i++;
@@ -142,7 +142,7 @@ public record JaccardDeduplicator(double threshold) implements Deduplicator {
             }
         }
         // Nothing is known about hashes above the end of a sample.
-        boolean sampleEnded = (i == sizeA && a[0] > SAMPLE) || (j == sizeB && b[0] > SAMPLE);
+        boolean sampleEnded = (i == sizeA && a[0] > SAMPLE_SIZE) || (j == sizeB && b[0] > SAMPLE_SIZE);
         int union = (sampleEnded ? i + j : sizeA + sizeB) - shared;
         return shared >= threshold * union;
     }

@@ -5,10 +5,10 @@ import java.util.Arrays;
 /** Computes the first 64 bits of MD5 digests (RFC 1321) without allocating. Not thread-safe. */
 final class Md5 {
     private static final int BLOCK = 64;
-    private static final int LENGTH_AT = 56;
+    private static final int LENGTH_OFFSET = 56;
     private static final int[] SINES = sines();
 
-    private final byte[] last = new byte[2 * BLOCK];
+    private final byte[] tail = new byte[2 * BLOCK];
     private final int[] words = new int[16];
     private int a;
     private int b;
@@ -34,16 +34,16 @@ final class Md5 {
             block(bytes, at);
         }
         int rest = to - at;
-        int padded = rest < LENGTH_AT ? BLOCK : 2 * BLOCK;
-        System.arraycopy(bytes, at, last, 0, rest);
-        last[rest] = (byte) 0x80;
-        Arrays.fill(last, rest + 1, padded, (byte) 0);
+        int padded = rest < LENGTH_OFFSET ? BLOCK : 2 * BLOCK;
+        System.arraycopy(bytes, at, tail, 0, rest);
+        tail[rest] = (byte) 0x80;
+        Arrays.fill(tail, rest + 1, padded, (byte) 0);
         long bits = 8L * (to - from);
         for (int i = 0; i < Long.BYTES; i++) {
-            last[padded - Long.BYTES + i] = (byte) (bits >>> (8 * i));
+            tail[padded - Long.BYTES + i] = (byte) (bits >>> (8 * i));
         }
         for (int i = 0; i < padded; i += BLOCK) {
-            block(last, i);
+            block(tail, i);
         }
         return (long) Integer.reverseBytes(a) << 32 | (Integer.reverseBytes(b) & 0xFFFFFFFFL);
     }

@@ -33,10 +33,10 @@ public final class MinHashBands {
         this.rows = rows;
         a = new long[count * rows];
         b = new long[count * rows];
-        MersenneTwister bits = MersenneTwister.ofSeed(SEED);
+        MersenneTwister random = MersenneTwister.ofSeed(SEED);
         for (int i = 0; i < a.length; i++) {
-            a[i] = 1 + below(bits, PRIME - 2);
-            b[i] = below(bits, PRIME - 1);
+            a[i] = 1 + nextBounded(random, PRIME - 2);
+            b[i] = nextBounded(random, PRIME - 1);
         }
     }
 
@@ -51,16 +51,16 @@ public final class MinHashBands {
             throw new IllegalArgumentException("jaccard_threshold " + threshold + " is not from 0 to 1, or"
                     + " num_permutations " + permutations + " is below 1");
         }
-        double least = Double.POSITIVE_INFINITY;
+        double minError = Double.POSITIVE_INFINITY;
         int bestCount = 1;
         int bestRows = 1;
         for (int count = 1; count <= permutations; count++) {
             for (int rows = 1; rows <= permutations / count; rows++) {
-                double found = found(0, threshold, count, rows);
-                double missed = (1 - threshold) - found(threshold, 1, count, rows);
-                double error = 0.5 * found + 0.5 * missed;
-                if (error < least) {
-                    least = error;
+                double collisionArea = collisionArea(0, threshold, count, rows);
+                double missedArea = (1 - threshold) - collisionArea(threshold, 1, count, rows);
+                double error = 0.5 * collisionArea + 0.5 * missedArea;
+                if (error < minError) {
+                    minError = error;
                     bestCount = count;
                     bestRows = rows;
                 }
@@ -70,7 +70,7 @@ public final class MinHashBands {
     }
 
     /** Integrates the probability that two documents share a band over a range of similarities. */
-    private static double found(double from, double to, int count, int rows) {
+    private static double collisionArea(double from, double to, int count, int rows) {
         double step = (to - from) / INTERVALS;
         double sum = 0;
         for (int i = 0; i <= INTERVALS; i++) {
@@ -81,15 +81,15 @@ public final class MinHashBands {
     }
 
     /**
-     * Draws from {@code [0, most]} by NumPy's masked rejection sampling. Uses the low 61 bits of two 32-bit draws, high
+     * Draws from {@code [0, max]} by NumPy's masked rejection sampling. Uses the low 61 bits of two 32-bit draws, high
      * word first.
      */
-    private static long below(MersenneTwister bits, long most) {
+    private static long nextBounded(MersenneTwister random, long max) {
         long value;
         do {
-            long high = bits.next32();
-            value = (high << 32 | Integer.toUnsignedLong(bits.next32())) & PRIME;
-        } while (value > most);
+            long high = random.next32();
+            value = (high << 32 | Integer.toUnsignedLong(random.next32())) & PRIME;
+        } while (value > max);
         return value;
     }
 

@@ -54,19 +54,19 @@ public record MinHashDeduplicator(
 
     @Override
     public long[] signature(String text) {
-        String compared = comparison.of(text);
+        String normalized = comparison.normalize(text);
         Minima minima = new Minima(bands);
         Shingles shingles =
-                pieces == null ? Shingles.of(compared, Shingles.Tokens.of(tokens)) : Shingles.of(compared, pieces);
-        shingles.each(window, minima);
+                pieces == null ? Shingles.of(normalized, Shingles.Tokens.of(tokens)) : Shingles.of(normalized, pieces);
+        shingles.forEach(window, minima);
         if (minima.shingles == 0) {
-            shingles.whole(minima);
+            shingles.emitWholeText(minima);
         }
         return minima.signature();
     }
 
     @Override
-    public Likeness likeness() {
+    public Likeness similarity() {
         return new Likeness.AnyPairEqual();
     }
 
@@ -74,13 +74,13 @@ public record MinHashDeduplicator(
     private static final class Minima implements Shingles.Sink {
         private final MessageDigest sha1 = Digests.sha1();
         private final MinHashBands bands;
-        private final long[] least;
+        private final long[] minHashes;
         private int shingles;
 
         Minima(MinHashBands bands) {
             this.bands = bands;
-            least = new long[bands.permutations()];
-            Arrays.fill(least, Long.MAX_VALUE);
+            minHashes = new long[bands.permutations()];
+            Arrays.fill(minHashes, Long.MAX_VALUE);
         }
 
         @Override
@@ -88,8 +88,8 @@ public record MinHashDeduplicator(
             sha1.update(utf8, from, to - from);
             long hash = Integer.toUnsignedLong(
                     Integer.reverseBytes(ByteBuffer.wrap(sha1.digest()).getInt()));
-            for (int i = 0; i < least.length; i++) {
-                least[i] = Math.min(least[i], bands.permuted(i, hash));
+            for (int i = 0; i < minHashes.length; i++) {
+                minHashes[i] = Math.min(minHashes[i], bands.permuted(i, hash));
             }
             shingles++;
         }
@@ -101,7 +101,7 @@ public record MinHashDeduplicator(
             for (int b = 0; b < bands.count(); b++) {
                 band.clear();
                 for (int row = 0; row < bands.rows(); row++) {
-                    band.putInt((int) least[b * bands.rows() + row]);
+                    band.putInt((int) minHashes[b * bands.rows() + row]);
                 }
                 System.arraycopy(Digests.longs(md5.digest(band.array())), 0, signature, 2 * b, 2);
             }

@@ -79,7 +79,7 @@ final class Shingles {
                 }
                 System.arraycopy(bytes, start, bytes, at, i - start);
                 length = at + i - start;
-                shingles.token(at, length);
+                shingles.addToken(at, length);
             }
             start = i + 1;
         }
@@ -103,7 +103,7 @@ final class Shingles {
         int at = 0;
         for (String part : parts) {
             int end = at + part.getBytes(StandardCharsets.UTF_8).length;
-            shingles.token(at, end);
+            shingles.addToken(at, end);
             at = end + 1;
         }
         return shingles;
@@ -116,7 +116,7 @@ final class Shingles {
             while (end < shingles.utf8.length && (shingles.utf8[end] & 0xC0) == 0x80) {
                 end++;
             }
-            shingles.token(at, end);
+            shingles.addToken(at, end);
             at = end;
         }
         return shingles;
@@ -126,20 +126,20 @@ final class Shingles {
     static Shingles of(String text, WordSplit split) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(text.length());
         IntStream.Builder ends = IntStream.builder();
-        split.each(text, word -> {
+        split.forEachWord(text, word -> {
             bytes.writeBytes(word.getBytes(StandardCharsets.UTF_8));
             ends.add(bytes.size());
         });
         Shingles shingles = new Shingles(bytes.toByteArray());
         int start = 0;
         for (int end : ends.build().toArray()) {
-            shingles.token(start, end);
+            shingles.addToken(start, end);
             start = end;
         }
         return shingles;
     }
 
-    private void token(int from, int to) {
+    private void addToken(int from, int to) {
         if (tokens == starts.length) {
             starts = Arrays.copyOf(starts, 2 * tokens);
             ends = Arrays.copyOf(ends, 2 * tokens);
@@ -150,19 +150,19 @@ final class Shingles {
     }
 
     /** Emits every run of {@code window} tokens in order, or nothing if there are fewer tokens. */
-    void each(int window, Sink sink) {
+    void forEach(int window, Sink sink) {
         for (int i = 0; i + window <= tokens; i++) {
             sink.accept(utf8, starts[i], ends[i + window - 1]);
         }
     }
 
     /** Emits all tokens as one shingle. */
-    void whole(Sink sink) {
+    void emitWholeText(Sink sink) {
         sink.accept(utf8, 0, tokens == 0 ? 0 : ends[tokens - 1]);
     }
 
-    /** As {@link #each}, without the last. */
-    void eachButLast(int window, Sink sink) {
+    /** As {@link #forEach}, without the last. */
+    void forEachButLast(int window, Sink sink) {
         for (int i = 0; i + window < tokens; i++) {
             sink.accept(utf8, starts[i], ends[i + window - 1]);
         }

@@ -38,17 +38,17 @@ public record SimHashDeduplicator(
     @Override
     public long[] signature(String text) {
         Counter counter = new Counter();
-        Shingles shingles = Shingles.of(comparison.of(text), Shingles.Tokens.of(tokens));
+        Shingles shingles = Shingles.of(comparison.normalize(text), Shingles.Tokens.of(tokens));
         if (lastShingle) {
-            shingles.each(window, counter);
+            shingles.forEach(window, counter);
         } else {
-            shingles.eachButLast(window, counter);
+            shingles.forEachButLast(window, counter);
         }
         return new long[] {counter.hash()};
     }
 
     @Override
-    public Likeness likeness() {
+    public Likeness similarity() {
         return near;
     }
 

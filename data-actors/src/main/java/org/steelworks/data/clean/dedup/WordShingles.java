@@ -14,7 +14,7 @@ final class WordShingles {
     static final int WEIGHT = 12;
 
     /** A word's weight is its length, capped at this value. */
-    private static final int HEAVIEST_WORD = 4;
+    private static final int MAX_WORD_WEIGHT = 4;
 
     /** With a vocabulary this small, three-word shingles cannot distinguish long texts. */
     private static final int FEW_TOKENS = 24;
@@ -43,7 +43,7 @@ final class WordShingles {
                 while (i < chars.length && KINDS[chars[i]] == IN_WORD) {
                     hash = hash * MULTIPLIER + chars[i++];
                 }
-                add(hash, Math.min(HEAVIEST_WORD, i - start));
+                add(hash, Math.min(MAX_WORD_WEIGHT, i - start));
             } else if (kind > OPERATOR || (kind == OPERATOR && (start == 0 || chars[start - 1] != hash))) {
                 add(hash, kind);
             }

@@ -21,22 +21,22 @@ final class Clusters implements Closeable {
     }
 
     /** Returns the smallest member of the set that contains {@code number}. */
-    long first(long number) {
-        long at = number;
-        for (long parent = parents.get(at); parent != 0; parent = parents.get(at)) {
-            long above = parents.get(parent - 1);
-            if (above != 0) {
+    long find(long number) {
+        long current = number;
+        for (long parent = parents.get(current); parent != 0; parent = parents.get(current)) {
+            long grandparent = parents.get(parent - 1);
+            if (grandparent != 0) {
                 // Pointing to the grandparent keeps paths short.
-                parents.put(at, above);
+                parents.put(current, grandparent);
             }
-            at = parent - 1;
+            current = parent - 1;
         }
-        return at;
+        return current;
     }
 
-    void join(long one, long other) {
-        long a = first(one);
-        long b = first(other);
+    void union(long left, long right) {
+        long a = find(left);
+        long b = find(right);
         if (a != b) {
             parents.put(Math.max(a, b), Math.min(a, b) + 1);
         }

@@ -13,28 +13,28 @@ import java.util.TreeMap;
  */
 final class DroppedPairs {
     private final Ranges ranges;
-    private final int most;
+    private final int maxPairs;
     private final List<TreeMap<Long, Long>> parts = new ArrayList<>();
 
     /**
      * @param ranges the documents of each part
-     * @param most the maximum number of pairs per part
+     * @param maxPairs the maximum number of pairs per part
      */
-    DroppedPairs(Ranges ranges, int most) {
+    DroppedPairs(Ranges ranges, int maxPairs) {
         this.ranges = ranges;
-        this.most = most;
+        this.maxPairs = maxPairs;
         for (int i = 0; i < ranges.size(); i++) {
             parts.add(new TreeMap<>());
         }
     }
 
-    /** @param other the document kept instead of the dropped one */
-    void offer(long dropped, long other) {
-        TreeMap<Long, Long> first = parts.get(ranges.indexOf(dropped));
-        if (first.size() < most || dropped < first.lastKey()) {
-            first.put(dropped, other);
-            if (first.size() > most) {
-                first.pollLastEntry();
+    /** @param kept the document kept instead of the dropped one */
+    void offer(long dropped, long kept) {
+        TreeMap<Long, Long> pairs = parts.get(ranges.indexOf(dropped));
+        if (pairs.size() < maxPairs || dropped < pairs.lastKey()) {
+            pairs.put(dropped, kept);
+            if (pairs.size() > maxPairs) {
+                pairs.pollLastEntry();
             }
         }
     }

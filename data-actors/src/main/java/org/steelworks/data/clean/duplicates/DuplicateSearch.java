@@ -24,7 +24,7 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
     private static final int MAX_TASKS = 64;
 
     private static final int MIN_SORT_LONGS = 1 << 16;
-    private static final int USUAL_SORT_LONGS = 1 << 21;
+    private static final int DEFAULT_SORT_LONGS = 1 << 21;
 
     /** Identifies documents that never count as duplicates of each other, such as the parts of one book. */
     @FunctionalInterface
@@ -47,17 +47,17 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
 
     private SearchStage stage(int deduplicator, Step step) {
         Deduplicator operator = source.deduplicators().get(deduplicator);
-        Likeness likeness = operator.likeness();
+        Likeness similarity = operator.similarity();
         int limit =
                 switch (step) {
                     case KEYS -> Math.min(MAX_SLICES, source.contents().size());
                     case SORT -> Math.min(MAX_TASKS, KeyTable.keys(operator));
                     case NEAR ->
-                        likeness instanceof Likeness.Near near
+                        similarity instanceof Likeness.Near near
                                 ? Math.min(MAX_TASKS, HashBlocks.masks(near).size())
                                 : 0;
-                    case PARTITION -> likeness instanceof Likeness.Verified ? 1 : 0;
-                    case VERIFY -> likeness instanceof Likeness.Verified ? MAX_TASKS : 0;
+                    case PARTITION -> similarity instanceof Likeness.Verified ? 1 : 0;
+                    case VERIFY -> similarity instanceof Likeness.Verified ? MAX_TASKS : 0;
                     case MARK -> 1;
                 };
         return new SearchStage(
@@ -71,7 +71,7 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
      */
     public int memoryLongs(int concurrent) {
         long share = Runtime.getRuntime().maxMemory() / 4 / concurrent / (2 * Long.BYTES);
-        long wanted = Math.max(USUAL_SORT_LONGS, (long) (256 * Math.sqrt((double) source.documents())));
+        long wanted = Math.max(DEFAULT_SORT_LONGS, (long) (256 * Math.sqrt((double) source.documents())));
         return (int) Math.max(MIN_SORT_LONGS, Math.min(share, wanted));
     }
 
@@ -82,7 +82,7 @@ public record DuplicateSearch(SignatureSource source, SearchFolder folder, int g
      * @param memoryLongs the sort buffer size. Sorting needs a second buffer of this size.
      */
     public void run(SearchTask task, String attempt, int memoryLongs) throws IOException {
-        folder.attempt(task, attempt, aside -> new SearchAttempt(this, task, aside, memoryLongs).run());
+        folder.attempt(task, attempt, tempFolder -> new SearchAttempt(this, task, tempFolder, memoryLongs).run());
     }
 
     /** Opens the result, once all stages are complete. It does not need the signature files. */

@@ -10,7 +10,7 @@ import java.util.Map;
 /** The result of a duplicate search: which deduplicator dropped which documents. Thread-safe until closed. */
 public final class Duplicates implements Closeable {
     /** The maximum number of example pairs per input part and deduplicator. */
-    public static final int PAIRS = 10;
+    public static final int MAX_PAIRS = 10;
 
     private final List<Marks> marks = new ArrayList<>();
 

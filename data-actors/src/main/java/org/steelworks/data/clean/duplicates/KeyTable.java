@@ -49,7 +49,7 @@ final class KeyTable {
                 .mapToLong(slice -> source.contents().start(firstFile(slice)))
                 .toArray());
         Deduplicator operator = source.deduplicators().get(deduplicator);
-        verified = operator.likeness() instanceof Likeness.Verified;
+        verified = operator.similarity() instanceof Likeness.Verified;
         keys = keys(operator);
         width = verified ? 1 : operator.signatureLongs(0) / keys;
         columns = verified ? keys + 1 : keys;
@@ -58,10 +58,10 @@ final class KeyTable {
 
     /** The number of keys of a document. */
     static int keys(Deduplicator deduplicator) {
-        if (deduplicator.likeness() instanceof Likeness.Verified likeness) {
-            return likeness.keys();
+        if (deduplicator.similarity() instanceof Likeness.Verified similarity) {
+            return similarity.keys();
         }
-        return deduplicator.likeness() instanceof Likeness.AnyPairEqual ? deduplicator.signatureLongs(0) / 2 : 1;
+        return deduplicator.similarity() instanceof Likeness.AnyPairEqual ? deduplicator.signatureLongs(0) / 2 : 1;
     }
 
     /** The number of longs per key. */

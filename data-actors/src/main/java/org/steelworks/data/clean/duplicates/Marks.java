@@ -24,13 +24,13 @@ final class Marks implements Closeable {
     static Marks create(Path folder, SignatureSource source) throws IOException {
         return new Marks(
                 folder,
-                new DroppedPairs(source.parts(), Duplicates.PAIRS),
+                new DroppedPairs(source.parts(), Duplicates.MAX_PAIRS),
                 new MappedLongs(folder.resolve(BITS), source.documents() / Long.SIZE + 1));
     }
 
     /** Opens what was {@link #save saved}. Any thread may then read it. */
     static Marks open(Path folder, SignatureSource source) throws IOException {
-        DroppedPairs pairs = new DroppedPairs(source.parts(), Duplicates.PAIRS);
+        DroppedPairs pairs = new DroppedPairs(source.parts(), Duplicates.MAX_PAIRS);
         pairs.read(folder.resolve(PAIRS));
         return new Marks(folder, pairs, new MappedLongs(folder.resolve(BITS)));
     }

@@ -17,7 +17,7 @@ import java.util.PriorityQueue;
 final class RecordSorter implements Closeable {
     private static final int MIN_BUFFER_LONGS = 64;
     private static final int MAX_BUFFER_LONGS = 1 << 16;
-    private static final int FIRST_RECORDS = 1024;
+    private static final int INITIAL_RECORDS = 1024;
     /** The 2,048 offsets of a radix pass fit in the L1 cache. */
     private static final int DIGIT_BITS = 11;
 
@@ -25,7 +25,7 @@ final class RecordSorter implements Closeable {
     private final int longs;
     private final int keyLongs;
     private final int capacity;
-    private long[] memory;
+    private long[] buffer;
     private Path file;
     private LongWriter writer;
     private LongFile reader;
@@ -34,7 +34,7 @@ final class RecordSorter implements Closeable {
 
     private int used;
     /** Whether the buffered records are already sorted by their last long, which is usual for document numbers. */
-    private boolean lastRises = true;
+    private boolean lastColumnSorted = true;
 
     /**
      * @param folder receives the spill file, which {@link #close} deletes
@@ -51,7 +51,7 @@ final class RecordSorter implements Closeable {
         this.folder = folder;
         this.longs = longs;
         capacity = Math.max(1, memoryLongs / longs) * longs;
-        memory = new long[Math.min(capacity, FIRST_RECORDS * longs)];
+        buffer = new long[Math.min(capacity, INITIAL_RECORDS * longs)];
     }
 
     /** Iterates over the sorted records. */
@@ -63,18 +63,18 @@ final class RecordSorter implements Closeable {
     void add(long... record) throws IOException {
         if (used == capacity) {
             spill();
-        } else if (used == memory.length) {
-            memory = Arrays.copyOf(memory, Math.min(capacity, 2 * used));
+        } else if (used == buffer.length) {
+            buffer = Arrays.copyOf(buffer, Math.min(capacity, 2 * used));
         }
-        lastRises &= used == 0 || Long.compareUnsigned(memory[used - 1], record[longs - 1]) <= 0;
-        System.arraycopy(record, 0, memory, used, longs);
+        lastColumnSorted &= used == 0 || Long.compareUnsigned(buffer[used - 1], record[longs - 1]) <= 0;
+        System.arraycopy(record, 0, buffer, used, longs);
         used += longs;
     }
 
     /** Returns all records in order. No records may be added afterwards. */
     Sorted sorted() throws IOException {
         List<Run> open = new ArrayList<>(List.of(new MemoryRun()));
-        memory = null;
+        buffer = null;
         if (runs > 0) {
             writer.close();
             reader = new LongFile(file);
@@ -90,16 +90,16 @@ final class RecordSorter implements Closeable {
             }
         }
         return into -> {
-            Run least = queue.peek();
-            if (least == null) {
+            Run smallest = queue.peek();
+            if (smallest == null) {
                 return false;
             }
-            System.arraycopy(least.head, 0, into, 0, longs);
-            boolean more = least.advance();
+            System.arraycopy(smallest.head, 0, into, 0, longs);
+            boolean more = smallest.advance();
             if (!more || queue.size() > 1) {
                 queue.poll();
                 if (more) {
-                    queue.add(least);
+                    queue.add(smallest);
                 }
             }
             return true;
@@ -114,53 +114,53 @@ final class RecordSorter implements Closeable {
         writer.write(sortedMemory(), used);
         runs++;
         used = 0;
-        lastRises = true;
+        lastColumnSorted = true;
     }
 
     /** An LSD radix sort that skips bits that are equal in all records, so masked hashes need only a few passes. */
     private long[] sortedMemory() {
-        long[] from = memory;
+        long[] from = buffer;
         long[] to = new long[used];
-        int[] places = new int[1 << DIGIT_BITS];
-        for (int at = keyLongs - 1; at >= 0; at--) {
-            long left = at == longs - 1 && lastRises ? 0 : differing(from, at);
-            while (left != 0) {
-                int shift = Long.numberOfTrailingZeros(left);
-                distribute(from, to, at, shift, places);
+        int[] offsets = new int[1 << DIGIT_BITS];
+        for (int column = keyLongs - 1; column >= 0; column--) {
+            long remainingBits = column == longs - 1 && lastColumnSorted ? 0 : differing(from, column);
+            while (remainingBits != 0) {
+                int shift = Long.numberOfTrailingZeros(remainingBits);
+                distribute(from, to, column, shift, offsets);
                 long[] swap = from;
                 from = to;
                 to = swap;
-                left = shift + DIGIT_BITS < Long.SIZE ? left & -1L << (shift + DIGIT_BITS) : 0;
+                remainingBits = shift + DIGIT_BITS < Long.SIZE ? remainingBits & -1L << (shift + DIGIT_BITS) : 0;
             }
         }
         return from;
     }
 
-    /** Returns a mask of the bits of column {@code at} that vary between records. */
-    private long differing(long[] records, int at) {
+    /** Returns a mask of the bits of column {@code column} that vary between records. */
+    private long differing(long[] records, int column) {
         long differing = 0;
-        for (int i = at; i < used; i += longs) {
-            differing |= records[i] ^ records[at];
+        for (int i = column; i < used; i += longs) {
+            differing |= records[i] ^ records[column];
         }
         return differing;
     }
 
     /** A stable counting sort by one digit. */
-    private void distribute(long[] from, long[] to, int at, int shift, int[] places) {
-        Arrays.fill(places, 0);
-        for (int i = at; i < used; i += longs) {
-            places[digit(from[i], shift)] += longs;
+    private void distribute(long[] from, long[] to, int column, int shift, int[] offsets) {
+        Arrays.fill(offsets, 0);
+        for (int i = column; i < used; i += longs) {
+            offsets[digit(from[i], shift)] += longs;
         }
         int next = 0;
-        for (int digit = 0; digit < places.length; digit++) {
-            int size = places[digit];
-            places[digit] = next;
+        for (int digit = 0; digit < offsets.length; digit++) {
+            int size = offsets[digit];
+            offsets[digit] = next;
             next += size;
         }
         for (int i = 0; i < used; i += longs) {
-            int digit = digit(from[i + at], shift);
-            int target = places[digit];
-            places[digit] = target + longs;
+            int digit = digit(from[i + column], shift);
+            int target = offsets[digit];
+            offsets[digit] = target + longs;
             for (int j = 0; j < longs; j++) {
                 to[target + j] = from[i + j];
             }

@@ -20,7 +20,7 @@ final class SearchAttempt {
     private final SignatureSource source;
     private final SearchTask task;
     private final int deduplicator;
-    private final Likeness likeness;
+    private final Likeness similarity;
     private final Path folder;
     private final int memoryLongs;
 
@@ -30,7 +30,7 @@ final class SearchAttempt {
         this.source = search.source();
         this.task = task;
         this.deduplicator = task.stage().deduplicator();
-        this.likeness = source.deduplicators().get(deduplicator).likeness();
+        this.similarity = source.deduplicators().get(deduplicator).similarity();
         this.folder = folder;
         this.memoryLongs = memoryLongs;
     }
@@ -39,9 +39,9 @@ final class SearchAttempt {
         switch (task.stage().step()) {
             case KEYS -> table().write(task.number(), folder);
             case SORT -> sort();
-            case NEAR -> near((Likeness.Near) likeness);
+            case NEAR -> near((Likeness.Near) similarity);
             case PARTITION -> partition();
-            case VERIFY -> verify((Likeness.Verified) likeness);
+            case VERIFY -> verify((Likeness.Verified) similarity);
             case MARK -> mark();
         }
     }
@@ -67,7 +67,7 @@ final class SearchAttempt {
         try (Duplicates earlier = search.resultBefore(deduplicator);
                 LongWriter buckets = new LongWriter(folder.resolve(Buckets.FILE));
                 LongWriter distinct =
-                        likeness instanceof Likeness.Near ? new LongWriter(folder.resolve(DISTINCT)) : null) {
+                        similarity instanceof Likeness.Near ? new LongWriter(folder.resolve(DISTINCT)) : null) {
             for (int key : share(KeyTable.keys(source.deduplicators().get(deduplicator)))) {
                 try (RecordSorter sorter = new RecordSorter(folder, width + 1, memoryLongs)) {
                     table.read(key, record -> {
@@ -135,13 +135,13 @@ final class SearchAttempt {
         int count = results(Step.VERIFY).size();
         List<LongWriter> partitions = new ArrayList<>();
         try (Clusters clusters = clusters()) {
-            readBuckets(Step.SORT, clusters::join);
+            readBuckets(Step.SORT, clusters::union);
             for (int i = 0; i < count; i++) {
                 partitions.add(new LongWriter(folder.resolve(Buckets.FILE + i)));
             }
             readBuckets(Step.SORT, (first, document) -> {
                 // Fibonacci hashing, because duplicates may occur at regular intervals
-                int hash = (int) ((clusters.first(first) * 0x9E3779B97F4A7C15L) >>> 33);
+                int hash = (int) ((clusters.find(first) * 0x9E3779B97F4A7C15L) >>> 33);
                 Buckets.write(partitions.get(hash % count), first, document);
             });
         } finally {
@@ -165,9 +165,9 @@ final class SearchAttempt {
 
     private void mark() throws IOException {
         try (Marks marks = Marks.create(folder, source)) {
-            if (likeness instanceof Likeness.Equal) {
+            if (similarity instanceof Likeness.Equal) {
                 markBuckets(Step.SORT, first -> first, marks);
-            } else if (likeness instanceof Likeness.Verified) {
+            } else if (similarity instanceof Likeness.Verified) {
                 markBuckets(Step.VERIFY, first -> first, marks);
             } else {
                 markClusters(marks);
@@ -187,15 +187,15 @@ final class SearchAttempt {
 
     private void markClusters(Marks marks) throws IOException {
         try (Clusters clusters = clusters()) {
-            if (likeness instanceof Likeness.Near) {
-                readBuckets(Step.NEAR, clusters::join);
+            if (similarity instanceof Likeness.Near) {
+                readBuckets(Step.NEAR, clusters::union);
                 // the clusters hold only the first document of each hash
-                markBuckets(Step.SORT, clusters::first, marks);
+                markBuckets(Step.SORT, clusters::find, marks);
             } else {
-                readBuckets(Step.SORT, clusters::join);
+                readBuckets(Step.SORT, clusters::union);
             }
             for (long document = 0; document < source.documents(); document++) {
-                long kept = clusters.first(document);
+                long kept = clusters.find(document);
                 if (mayDrop(document, kept)) {
                     marks.drop(document, kept);
                 }

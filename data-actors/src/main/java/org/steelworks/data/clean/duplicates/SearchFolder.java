@@ -68,18 +68,18 @@ public record SearchFolder(Path root) {
     }
 
     void attempt(SearchTask task, String attempt, Writer writer) throws IOException {
-        Path aside = Files.createDirectory(root.resolve(task.name() + "." + attempt));
-        Closeable cleanup = new UnitFolder(aside)::remove;
+        Path tempFolder = Files.createDirectory(root.resolve(task.name() + "." + attempt));
+        Closeable cleanup = new UnitFolder(tempFolder)::remove;
         try (cleanup) {
-            writer.write(aside);
-            try (Stream<Path> files = Files.list(aside)) {
+            writer.write(tempFolder);
+            try (Stream<Path> files = Files.list(tempFolder)) {
                 for (Path file : files.toList()) {
                     Disk.sync(file);
                 }
             }
-            Disk.sync(aside);
+            Disk.sync(tempFolder);
             try {
-                Disk.rename(aside, result(task));
+                Disk.rename(tempFolder, result(task));
             } catch (IOException e) {
                 // another attempt may have finished first, with an equivalent result
                 if (!isDone(task)) {

@@ -13,17 +13,17 @@ import org.steelworks.data.clean.Likeness;
  */
 final class VerifiedSearch {
     /** The number of recent kept documents stored per bucket. Larger buckets are caused by shared boilerplate. */
-    private static final int BUCKET = 32;
+    private static final int BUCKET_CAPACITY = 32;
 
     /**
      * The comparison limit per document. Its buckets are visited round-robin, so that large ones cannot use up the
      * limit.
      */
-    private static final int COMPARISONS = 48;
+    private static final int MAX_COMPARISONS = 48;
 
-    private final Likeness.Verified likeness;
+    private final Likeness.Verified similarity;
     private final SignatureCache signatures;
-    private final long[] compared = new long[COMPARISONS];
+    private final long[] compared = new long[MAX_COMPARISONS];
 
     /** For each bucket, the number of its kept documents and a ring of the most recent ones. */
     private MappedLongs buckets;
@@ -39,8 +39,8 @@ final class VerifiedSearch {
         boolean drop(long document, long kept) throws IOException;
     }
 
-    VerifiedSearch(Likeness.Verified likeness, SignatureCache signatures) {
-        this.likeness = likeness;
+    VerifiedSearch(Likeness.Verified similarity, SignatureCache signatures) {
+        this.similarity = similarity;
         this.signatures = signatures;
     }
 
@@ -56,7 +56,7 @@ final class VerifiedSearch {
                 if (document == first) {
                     bucketStart = bucketEnd++;
                 }
-                bucketEnd = Math.min(bucketEnd + 1, bucketStart + 1 + BUCKET);
+                bucketEnd = Math.min(bucketEnd + 1, bucketStart + 1 + BUCKET_CAPACITY);
                 members.add(document, bucketStart);
             });
             try (MappedLongs mapped = new MappedLongs(rings, bucketEnd)) {
@@ -70,40 +70,40 @@ final class VerifiedSearch {
     /** @param sorted a record (document, bucket) for each bucket of each document */
     private void decide(RecordSorter.Sorted sorted, Sink sink) throws IOException {
         long[] member = new long[2];
-        long[] its = new long[likeness.keys()];
+        long[] bucketOffsets = new long[similarity.keys()];
         for (boolean more = sorted.next(member); more; ) {
             long document = member[0];
             int count = 0;
             for (; more && member[0] == document; more = sorted.next(member)) {
-                its[count++] = member[1];
+                bucketOffsets[count++] = member[1];
             }
-            if (!isDropped(document, its, count, sink)) {
-                keep(document, its, count);
+            if (!isDropped(document, bucketOffsets, count, sink)) {
+                keep(document, bucketOffsets, count);
             }
         }
     }
 
-    private boolean isDropped(long document, long[] its, int count, Sink sink) throws IOException {
+    private boolean isDropped(long document, long[] bucketOffsets, int count, Sink sink) throws IOException {
         int comparisons = 0;
         boolean more = true;
-        for (int age = 1; age <= BUCKET && more; age++) {
+        for (int age = 1; age <= BUCKET_CAPACITY && more; age++) {
             more = false;
             for (int i = 0; i < count; i++) {
-                long place = buckets.get(its[i]) - age;
-                if (place < 0) {
+                long position = buckets.get(bucketOffsets[i]) - age;
+                if (position < 0) {
                     continue;
                 }
                 more = true;
-                long kept = buckets.get(its[i] + 1 + (place & (BUCKET - 1)));
+                long kept = buckets.get(bucketOffsets[i] + 1 + (position & (BUCKET_CAPACITY - 1)));
                 if (wasCompared(kept, comparisons)) {
                     continue;
                 }
-                if (likeness.check().test(signatures.get(document), signatures.get(kept))
+                if (similarity.check().test(signatures.get(document), signatures.get(kept))
                         && sink.drop(document, kept)) {
                     return true;
                 }
                 compared[comparisons++] = kept;
-                if (comparisons == COMPARISONS) {
+                if (comparisons == MAX_COMPARISONS) {
                     return false;
                 }
             }
@@ -120,11 +120,11 @@ final class VerifiedSearch {
         return false;
     }
 
-    private void keep(long document, long[] its, int count) {
+    private void keep(long document, long[] bucketOffsets, int count) {
         for (int i = 0; i < count; i++) {
-            long kept = buckets.get(its[i]);
-            buckets.put(its[i] + 1 + (kept & (BUCKET - 1)), document);
-            buckets.put(its[i], kept + 1);
+            long kept = buckets.get(bucketOffsets[i]);
+            buckets.put(bucketOffsets[i] + 1 + (kept & (BUCKET_CAPACITY - 1)), document);
+            buckets.put(bucketOffsets[i], kept + 1);
         }
     }
 }

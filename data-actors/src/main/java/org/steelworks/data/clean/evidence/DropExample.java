@@ -9,17 +9,17 @@ package org.steelworks.data.clean.evidence;
  * @param after the corresponding excerpt of its output, or null for a filter
  */
 public record DropExample(String source, long index, String before, String after) {
-    private static final int EXCERPT = 300;
-    private static final int BEFORE_CHANGE = 80;
+    private static final int EXCERPT_CHARS = 300;
+    private static final int CONTEXT_CHARS = 80;
 
     /** Creates an example with excerpts around the first difference. */
     static DropExample changed(String source, long index, String before, String after) {
-        int same = 0;
+        int commonPrefix = 0;
         int shorter = Math.min(before.length(), after.length());
-        while (same < shorter && before.charAt(same) == after.charAt(same)) {
-            same++;
+        while (commonPrefix < shorter && before.charAt(commonPrefix) == after.charAt(commonPrefix)) {
+            commonPrefix++;
         }
-        int from = Math.max(0, same - BEFORE_CHANGE);
+        int from = Math.max(0, commonPrefix - CONTEXT_CHARS);
         return new DropExample(source, index, excerpt(before, from), excerpt(after, from));
     }
 
@@ -29,20 +29,20 @@ public record DropExample(String source, long index, String before, String after
     }
 
     private static String excerpt(String text, int from) {
-        int start = insidePair(text, from) ? from - 1 : from;
-        int end = Math.min(text.length(), start + EXCERPT);
-        end = insidePair(text, end) ? end - 1 : end;
+        int start = splitsSurrogatePair(text, from) ? from - 1 : from;
+        int end = Math.min(text.length(), start + EXCERPT_CHARS);
+        end = splitsSurrogatePair(text, end) ? end - 1 : end;
         return (start > 0 ? "…" : "") + text.substring(start, Math.max(start, end)) + (end < text.length() ? "…" : "");
     }
 
-    private static boolean insidePair(String text, int at) {
+    private static boolean splitsSurrogatePair(String text, int at) {
         return at > 0
                 && at < text.length()
                 && Character.isLowSurrogate(text.charAt(at))
                 && Character.isHighSurrogate(text.charAt(at - 1));
     }
 
-    DropExample moved(long by) {
-        return new DropExample(source, index + by, before, after);
+    DropExample shifted(long offset) {
+        return new DropExample(source, index + offset, before, after);
     }
 }

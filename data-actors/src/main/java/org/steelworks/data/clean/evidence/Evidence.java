@@ -32,9 +32,9 @@ public record Evidence(List<OperatorEvidence> operators) {
     }
 
     /** Returns a copy with an offset added to every document index. */
-    public Evidence moved(long by) {
+    public Evidence shifted(long offset) {
         return new Evidence(
-                operators.stream().map(operator -> operator.moved(by)).toList());
+                operators.stream().map(operator -> operator.shifted(offset)).toList());
     }
 
     static StatisticRange range(OperatorRecipe recipe, int operator) {

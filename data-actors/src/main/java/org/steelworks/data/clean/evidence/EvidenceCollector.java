@@ -43,18 +43,18 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
 
     @Override
     public void mapped(int operator, Document document, String before, String after) {
-        if (examples.get(operator).size() < OperatorEvidence.EXAMPLES) {
+        if (examples.get(operator).size() < OperatorEvidence.MAX_EXAMPLES) {
             examples.get(operator).add(DropExample.changed(document.source(), document.index(), before, after));
         }
     }
 
     @Override
-    public void judged(int operator, Document document, String text, Verdict verdict) {
+    public void evaluated(int operator, Document document, String text, Verdict verdict) {
         if (!verdict.keep()) {
             droppedBytes[operator] += outputBytes(text);
             firstDroppedBy.computeIfAbsent(operator, first -> droppedBy(first, text));
         }
-        if (!verdict.keep() && examples.get(operator).size() < OperatorEvidence.EXAMPLES) {
+        if (!verdict.keep() && examples.get(operator).size() < OperatorEvidence.MAX_EXAMPLES) {
             examples.get(operator)
                     .add(new DropExample(document.source(), document.index(), DropExample.excerpt(text), null));
         }
@@ -95,7 +95,7 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
      */
     private static boolean keeps(Filter filter, String text) {
         try {
-            return filter.look(text).keep();
+            return filter.evaluateUncounted(text).keep();
         } catch (RuntimeException e) {
             return false;
         }
@@ -105,8 +105,8 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     private static final class Nearest {
         private final List<Near> kept = new ArrayList<>();
         private final List<Near> dropped = new ArrayList<>();
-        private final double[] keptDistances = new double[OperatorEvidence.NEAREST];
-        private final double[] droppedDistances = new double[OperatorEvidence.NEAREST];
+        private final double[] keptDistances = new double[OperatorEvidence.MAX_NEAREST];
+        private final double[] droppedDistances = new double[OperatorEvidence.MAX_NEAREST];
 
         void offer(Document document, String text, Verdict verdict, double distance) {
             List<Near> nearest = verdict.keep() ? kept : dropped;

@@ -9,7 +9,7 @@ package org.steelworks.data.clean.evidence;
  * @param text the start of the document
  */
 public record Near(String source, long index, double value, boolean kept, String text) {
-    Near moved(long by) {
-        return new Near(source, index + by, value, kept, text);
+    Near shifted(long offset) {
+        return new Near(source, index + offset, value, kept, text);
     }
 }

@@ -29,9 +29,9 @@ public record OperatorEvidence(
         List<Near> high,
         long droppedBytes,
         List<String> firstDroppedBy) {
-    static final int EXAMPLES = 10;
-    static final int NEAREST = 3;
-    static final int LABELS = 1000;
+    static final int MAX_EXAMPLES = 10;
+    static final int MAX_NEAREST = 3;
+    static final int MAX_LABELS = 1000;
 
     static final OperatorEvidence NONE =
             new OperatorEvidence(List.of(), Map.of(), Map.of(), List.of(), List.of(), 0, List.of());
@@ -49,7 +49,7 @@ public record OperatorEvidence(
     /** @param range the filter's range, or null for other operators */
     OperatorEvidence plus(OperatorEvidence later, StatisticRange range) {
         List<DropExample> first = Stream.concat(examples.stream(), later.examples.stream())
-                .limit(EXAMPLES)
+                .limit(MAX_EXAMPLES)
                 .toList();
         if (range == null) {
             return new OperatorEvidence(first, Map.of(), Map.of(), List.of(), List.of(), 0, List.of());
@@ -73,7 +73,7 @@ public record OperatorEvidence(
      */
     static void count(TreeMap<String, Long> labels, String label, long documents) {
         labels.merge(label, documents, Long::sum);
-        if (labels.size() > LABELS) {
+        if (labels.size() > MAX_LABELS) {
             labels.pollLastEntry();
         }
     }
@@ -85,19 +85,19 @@ public record OperatorEvidence(
                     .filter(near -> near.kept() == kept)
                     // The sort is stable, so the earlier document wins a tie.
                     .sorted(Comparator.comparingDouble(near -> Math.abs(near.value() - bound)))
-                    .limit(NEAREST)
+                    .limit(MAX_NEAREST)
                     .forEach(nearest::add);
         }
         return nearest;
     }
 
-    OperatorEvidence moved(long by) {
+    OperatorEvidence shifted(long offset) {
         return new OperatorEvidence(
-                examples.stream().map(example -> example.moved(by)).toList(),
+                examples.stream().map(example -> example.shifted(offset)).toList(),
                 bins,
                 labels,
-                low.stream().map(near -> near.moved(by)).toList(),
-                high.stream().map(near -> near.moved(by)).toList(),
+                low.stream().map(near -> near.shifted(offset)).toList(),
+                high.stream().map(near -> near.shifted(offset)).toList(),
                 droppedBytes,
                 firstDroppedBy);
     }

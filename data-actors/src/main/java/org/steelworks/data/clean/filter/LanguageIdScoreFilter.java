@@ -42,15 +42,15 @@ public final class LanguageIdScoreFilter extends RangeFilter {
     }
 
     @Override
-    public Verdict judge(String text) {
+    public Verdict evaluate(String text) {
         Language language = language(text);
-        Verdict byScore = range().judge(language.score());
-        boolean other = !languages.isEmpty() && !languages.contains(language.name());
+        Verdict byScore = range().evaluate(language.score());
+        boolean wrongLanguage = !languages.isEmpty() && !languages.contains(language.name());
         return new Verdict(
-                byScore.keep() && !other,
+                byScore.keep() && !wrongLanguage,
                 byScore.statistic(),
                 byScore.value(),
-                other ? "lang " + language.name() + " is not " + String.join(" or ", languages) : byScore.reason(),
+                wrongLanguage ? "lang " + language.name() + " is not " + String.join(" or ", languages) : byScore.reason(),
                 Map.of("lang", language.name()));
     }
 

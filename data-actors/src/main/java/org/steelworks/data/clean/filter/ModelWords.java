@@ -17,7 +17,7 @@ final class ModelWords {
     /** How many words have a character that is not special. */
     static int count(WordSplit split, String text) {
         int[] count = {0};
-        split.each(text, word -> {
+        split.forEachWord(text, word -> {
             if (!PythonText.strip(word, SpecialCharacters.ALL).isEmpty()) {
                 count[0]++;
             }
@@ -26,10 +26,10 @@ final class ModelWords {
     }
 
     /** Returns the IDs of the lowercased words in order. Equal words have equal IDs. */
-    static int[] numbered(WordSplit split, String text) {
+    static int[] wordIds(WordSplit split, String text) {
         Map<String, Integer> numbers = new HashMap<>();
         IntStream.Builder words = IntStream.builder();
-        split.each(text, word -> {
+        split.forEachWord(text, word -> {
             String refined = PythonText.strip(PythonText.lower(word), SpecialCharacters.ALL);
             if (!refined.isEmpty()) {
                 Integer known = numbers.putIfAbsent(refined, numbers.size());

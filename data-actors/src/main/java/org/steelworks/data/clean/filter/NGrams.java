@@ -20,7 +20,7 @@ final class NGrams {
         int[] firstStart = new int[mask + 1];
         int[] hashes = new int[mask + 1];
         int[] frequency = new int[grams];
-        long leaving = power(n - 1);
+        long leadingFactor = power(n - 1);
         long hash = 0;
         for (int i = 0; i < n - 1; i++) {
             hash = hash * MULTIPLIER + items[i] + 1;
@@ -37,7 +37,7 @@ final class NGrams {
                 hashes[slot] = mixed;
             }
             frequency[firstStart[slot] - 1]++;
-            hash -= leaving * (items[start] + 1);
+            hash -= leadingFactor * (items[start] + 1);
         }
         return frequency;
     }

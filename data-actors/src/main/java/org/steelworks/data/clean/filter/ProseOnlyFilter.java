@@ -17,13 +17,13 @@ public final class ProseOnlyFilter extends RangeFilter {
     private static final int WORD_LETTERS = 5;
 
     /** Smooths the ratio as if this many clean characters were added, because a few marks dominate a short sentence. */
-    private static final int ALLOWANCE = 10;
+    private static final int SMOOTHING_CHARS = 10;
 
     /** A text with more visible characters per letter or digit than this is not code, whatever its layout. */
     private static final int CHARACTERS_PER_LETTER = 20;
 
     /** A text that is more than this many times as long as its distinct lines is not code. */
-    private static final int MOST_REPEATS = 5;
+    private static final int MAX_REPEATS = 5;
 
     /** Caches the last result, because consecutive filters analyze the same text. */
     private static final ThreadLocal<WeakReference<Prose>> LAST =
@@ -56,7 +56,7 @@ public final class ProseOnlyFilter extends RangeFilter {
             return new Prose(text, text, 1);
         }
         double share = 1 - (double) verbatim.cardinality() / Math.max(1, chars.length);
-        double weight = Math.min(1, 2 * share) * chars.length / (chars.length + ALLOWANCE);
+        double weight = Math.min(1, 2 * share) * chars.length / (chars.length + SMOOTHING_CHARS);
         return new Prose(text, condensed(chars, verbatim), weight);
     }
 
@@ -119,6 +119,6 @@ public final class ProseOnlyFilter extends RangeFilter {
                 start = i + 1;
             }
         }
-        return distinct * MOST_REPEATS < chars.length;
+        return distinct * MAX_REPEATS < chars.length;
     }
 }

@@ -33,7 +33,7 @@ public final class TextLengthFilter extends RangeFilter {
     }
 
     @Override
-    public int longestDocument() {
+    public int maxDocumentChars() {
         return (int) Math.min(range().max(), (double) splitLen);
     }
 }

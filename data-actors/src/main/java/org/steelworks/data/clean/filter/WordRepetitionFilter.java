@@ -17,12 +17,12 @@ public final class WordRepetitionFilter extends RangeFilter {
      * @param repLen the number of words per n-gram, at least 1
      */
     public WordRepetitionFilter(int repLen, double minRatio, double maxRatio) {
-        this(repLen, minRatio, maxRatio, Words::numbered);
+        this(repLen, minRatio, maxRatio, Words::wordIds);
     }
 
     /** Splits words with the given tokenizer. */
     public WordRepetitionFilter(WordSplit split, int repLen, double minRatio, double maxRatio) {
-        this(repLen, minRatio, maxRatio, text -> ModelWords.numbered(split, text));
+        this(repLen, minRatio, maxRatio, text -> ModelWords.wordIds(split, text));
     }
 
     private WordRepetitionFilter(int repLen, double minRatio, double maxRatio, Function<String, int[]> words) {
@@ -36,12 +36,12 @@ public final class WordRepetitionFilter extends RangeFilter {
 
     @Override
     public double measure(String text) {
-        int[] numbered = words.apply(text);
-        return numbered.length < repLen ? 0.0 : ratio(numbered);
+        int[] wordIds = words.apply(text);
+        return wordIds.length < repLen ? 0.0 : ratio(wordIds);
     }
 
-    private double ratio(int[] numbered) {
-        int[] frequencies = NGrams.frequencies(numbered, repLen);
+    private double ratio(int[] wordIds) {
+        int[] frequencies = NGrams.frequencies(wordIds, repLen);
         long repeated = 0;
         for (int frequency : frequencies) {
             repeated += frequency > 1 ? frequency : 0;

@@ -49,11 +49,11 @@ final class Words {
     }
 
     /** Returns the IDs of the lowercased words in order. Equal words have equal IDs. */
-    static int[] numbered(String text) {
-        return new Words(text.toCharArray()).numbered();
+    static int[] wordIds(String text) {
+        return new Words(text.toCharArray()).wordIds();
     }
 
-    private int[] numbered() {
+    private int[] wordIds() {
         int start = 0;
         for (int i = 0; i <= text.length; i++) {
             if (i == text.length || isSeparator(text[i])) {
@@ -67,17 +67,17 @@ final class Words {
     }
 
     private void word(int from, int to) {
-        boolean lowers = false;
+        boolean needsUnicodeLowercase = false;
         for (int i = from; i < to; i++) {
             char c = text[i];
             if (c >= 'A' && c <= 'Z') {
                 // Lowercasing ASCII needs no context, and the array is a copy, so do it in place.
                 text[i] = (char) (c + ('a' - 'A'));
             } else {
-                lowers |= c >= 0x80 && PythonText.mayLower(c);
+                needsUnicodeLowercase |= c >= 0x80 && PythonText.mayLower(c);
             }
         }
-        if (lowers) {
+        if (needsUnicodeLowercase) {
             char[] lower = PythonText.lower(new String(text, from, to - from)).toCharArray();
             add(lower, 0, lower.length);
         } else {

@@ -61,41 +61,41 @@ final class BatchCleaner {
     }
 
     CleanedBatch clean(LineBatch batch) {
-        Work work = new Work();
+        Work builder = new Work();
         for (RawLine line : batch.lines()) {
-            RawRecord record = parser.parse(line, field -> work.leftOut.merge(field, 1L, Long::sum));
+            RawRecord record = parser.parse(line, field -> builder.leftOut.merge(field, 1L, Long::sum));
             if (record instanceof RawRecord.Text text) {
-                cleanGuarded(work, line, new Document(source, line.index(), text.text()));
+                cleanGuarded(builder, line, new Document(source, line.index(), text.text()));
             } else if (record instanceof RawRecord.NoText && recipe.operators().isEmpty()) {
-                work.noText();
+                builder.noText();
             } else if (record instanceof RawRecord.NoText) {
-                work.skipped.merge("text is null", 1L, Long::sum);
+                builder.skipped.merge("text is null", 1L, Long::sum);
             } else if (record instanceof RawRecord.Skipped skipped) {
-                work.skipped.merge(skipped.reason(), 1L, Long::sum);
+                builder.skipped.merge(skipped.reason(), 1L, Long::sum);
             } else if (record instanceof RawRecord.Malformed malformed) {
-                work.quarantine(line, malformed.reason(), abortsFile);
+                builder.quarantine(line, malformed.reason(), abortsFile);
                 if (abortsFile) {
                     break;
                 }
             }
         }
-        return work.result(batch);
+        return builder.result(batch);
     }
 
-    private void cleanGuarded(Work work, RawLine line, Document document) {
+    private void cleanGuarded(Work builder, RawLine line, Document document) {
         OperatorRecipe.Outcome outcome;
         long hash = traceHash.of(document.index());
-        boolean traced = traces && sample.mayTake(hash);
+        boolean traced = traces && sample.isCandidate(hash);
         try {
-            outcome = work.measured.recipe().run(document, work.evidence, traced);
+            outcome = builder.measured.recipe().run(document, builder.evidence, traced);
         } catch (RuntimeException | StackOverflowError e) {
             // One document must not abort a long job, so quarantine it with its location and the cause.
-            work.quarantine(line, "an operator failed on the text: " + e, false);
+            builder.quarantine(line, "an operator failed on the text: " + e, false);
             return;
         }
-        work.document(outcome);
+        builder.document(outcome);
         if (traced) {
-            work.traces.add(new CleanedBatch.TraceLine(hash, traceLine(outcome) + "\n"));
+            builder.traces.add(new CleanedBatch.TraceLine(hash, traceLine(outcome) + "\n"));
         }
     }
 
@@ -116,11 +116,11 @@ final class BatchCleaner {
 
         void document(OperatorRecipe.Outcome outcome) {
             seen++;
-            if (outcome instanceof OperatorRecipe.Kept stays) {
+            if (outcome instanceof OperatorRecipe.Kept keptOutcome) {
                 kept++;
                 DocumentText.append(documents, outcome.document().text());
-                if (!stays.signatures().isEmpty()) {
-                    signatures.writeBytes(Signatures.record(outcome.document().index(), stays.signatures()));
+                if (!keptOutcome.signatures().isEmpty()) {
+                    signatures.writeBytes(Signatures.record(outcome.document().index(), keptOutcome.signatures()));
                 }
             }
         }
@@ -135,8 +135,8 @@ final class BatchCleaner {
         void quarantine(RawLine line, String reason, boolean endsFile) {
             quarantined++;
             aborted |= endsFile;
-            String told = endsFile ? reason + "; the original gives up the rest of the file" : reason;
-            Reject reject = new Reject(source, line.number(), told, RecordParser.excerpt(line));
+            String message = endsFile ? reason + "; the original gives up the rest of the file" : reason;
+            Reject reject = new Reject(source, line.number(), message, RecordParser.excerpt(line));
             quarantine.append(Quarantine.line(set, reject)).append('\n');
         }
 
@@ -165,9 +165,9 @@ final class BatchCleaner {
     }
 
     /** Changes a kept document's trace entry to mark it as dropped. */
-    static void drop(ObjectNode trace, String by) {
+    static void drop(ObjectNode trace, String operatorName) {
         trace.put(KEPT, false);
-        trace.put(DROPPED_BY, by);
+        trace.put(DROPPED_BY, operatorName);
         trace.putNull(TEXT);
     }
 

@@ -12,28 +12,28 @@ final class Beside<T> implements Closeable {
 
     /** Computes the result. */
     interface Work<T> {
-        T make() throws IOException;
+        T call() throws IOException;
     }
 
     private Beside(CompletableFuture<T> result) {
         this.result = result;
     }
 
-    /** @param thread the name of the thread */
-    static <T> Beside<T> start(String thread, Work<T> work) {
+    /** @param threadName the name of the thread */
+    static <T> Beside<T> start(String threadName, Work<T> work) {
         return new Beside<>(CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return work.make();
+                        return work.call();
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
                 },
                 task -> {
                     // Use a dedicated thread. A pool could deadlock if all its threads waited for a queued task.
-                    Thread made = new Thread(task, thread);
-                    made.setDaemon(true);
-                    made.start();
+                    Thread worker = new Thread(task, threadName);
+                    worker.setDaemon(true);
+                    worker.start();
                 }));
     }
 
@@ -55,6 +55,6 @@ final class Beside<T> implements Closeable {
     /** Waits for completion and ignores the outcome. */
     @Override
     public void close() {
-        result.handle((made, failure) -> failure).join();
+        result.handle((value, failure) -> failure).join();
     }
 }

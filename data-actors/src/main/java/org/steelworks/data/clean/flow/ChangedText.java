@@ -17,23 +17,23 @@ final class ChangedText {
     }
 
     /** Wraps the part between the common prefix and the common suffix in a tag. */
-    private static String marked(String text, String other, String mark) {
+    private static String marked(String text, String other, String tag) {
         int shorter = Math.min(text.length(), other.length());
         int from = 0;
         while (from < shorter && text.charAt(from) == other.charAt(from)) {
             from++;
         }
         from = from > 0 && Character.isHighSurrogate(text.charAt(from - 1)) ? from - 1 : from;
-        int behind = 0;
-        while (behind < shorter - from
-                && text.charAt(text.length() - 1 - behind) == other.charAt(other.length() - 1 - behind)) {
-            behind++;
+        int commonSuffix = 0;
+        while (commonSuffix < shorter - from
+                && text.charAt(text.length() - 1 - commonSuffix) == other.charAt(other.length() - 1 - commonSuffix)) {
+            commonSuffix++;
         }
-        int to = text.length() - behind;
+        int to = text.length() - commonSuffix;
         to = to < text.length() && Character.isLowSurrogate(text.charAt(to)) ? to + 1 : to;
         String middle = text.substring(from, to);
         return Html.escaped(text.substring(0, from))
-                + (middle.isEmpty() ? "" : "<" + mark + ">" + Html.escaped(middle) + "</" + mark + ">")
+                + (middle.isEmpty() ? "" : "<" + tag + ">" + Html.escaped(middle) + "</" + tag + ">")
                 + Html.escaped(text.substring(to));
     }
 }

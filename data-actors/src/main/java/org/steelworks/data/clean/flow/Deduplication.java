@@ -24,7 +24,7 @@ final class Deduplication implements Closeable {
     private final Map<Integer, UnitTally> tallies;
     private final Map<List<Deduplicator>, Group> groups = new LinkedHashMap<>();
     /** The deduplicated units by unit number. Queried for every document. */
-    private final Map<Integer, Compared> compared = new HashMap<>();
+    private final Map<Integer, Compared> members = new HashMap<>();
 
     /** Locates a document by its index among the unit's documents that reached the deduplicators. */
     record Place(Unit unit, long document) {}
@@ -34,7 +34,7 @@ final class Deduplication implements Closeable {
 
     /** A unit's group, and the index of the unit's first document in that group. */
     private record Compared(Group group, long firstDocument) {
-        int number(long document) {
+        int deduplicatorNumber(long document) {
             return group.found.droppedBy(firstDocument + document);
         }
     }
@@ -52,7 +52,7 @@ final class Deduplication implements Closeable {
                 Group group = new Group(units, search.source().deduplicators(), search.result());
                 groups.put(group.deduplicators, group);
                 for (SearchGroup.Member member : units.members()) {
-                    compared.put(
+                    members.put(
                             member.unit(),
                             new Compared(
                                     group,
@@ -65,18 +65,18 @@ final class Deduplication implements Closeable {
         }
     }
 
-    private Place place(Group group, long document) {
+    private Place locate(Group group, long document) {
         int unit = group.units.member(document).unit();
-        return new Place(plan.units().get(unit), document - compared.get(unit).firstDocument);
+        return new Place(plan.units().get(unit), document - members.get(unit).firstDocument);
     }
 
     private Path signatureFile(Unit unit) {
         return folder.part(unit.number(), UnitFolder.Part.SIGNATURES);
     }
 
-    /** The signatures of a unit that {@link #any may have} duplicates. */
+    /** The signatures of a unit that {@link #mayHaveDuplicates may have} duplicates. */
     Signatures.Reader signatures(Unit unit) throws IOException {
-        return new Signatures.Reader(signatureFile(unit), compared.get(unit.number()).group.deduplicators);
+        return new Signatures.Reader(signatureFile(unit), members.get(unit.number()).group.deduplicators);
     }
 
     /** Returns a set's first duplicate pairs, in one list per deduplicator. */
@@ -88,7 +88,7 @@ final class Deduplication implements Closeable {
             List<Pair> dropped = new ArrayList<>();
             group.found
                     .pairs(i, set)
-                    .forEach((document, kept) -> dropped.add(new Pair(place(group, document), place(group, kept))));
+                    .forEach((document, kept) -> dropped.add(new Pair(locate(group, document), locate(group, kept))));
             pairs.add(dropped);
         }
         return pairs;
@@ -96,46 +96,46 @@ final class Deduplication implements Closeable {
 
     /** Returns the name of the deduplicator that drops the document, or null if it is kept. */
     String droppedBy(Unit unit, long document) {
-        int by = number(unit, document);
-        return by == 0
+        int deduplicator = deduplicatorNumber(unit, document);
+        return deduplicator == 0
                 ? null
-                : compared.get(unit.number()).group.deduplicators.get(by - 1).name();
+                : members.get(unit.number()).group.deduplicators.get(deduplicator - 1).name();
     }
 
     /** Returns the 1-based number of the deduplicator that drops the document, or 0 if it is kept. */
-    int number(Unit unit, long document) {
-        Compared its = compared.get(unit.number());
-        return its == null ? 0 : its.number(document);
+    int deduplicatorNumber(Unit unit, long document) {
+        Compared member = members.get(unit.number());
+        return member == null ? 0 : member.deduplicatorNumber(document);
     }
 
     /** Whether a document of the unit may be a duplicate. */
-    boolean any(Unit unit) {
-        return compared.containsKey(unit.number());
+    boolean mayHaveDuplicates(Unit unit) {
+        return members.containsKey(unit.number());
     }
 
     /** Returns the unit's counts after deduplication. */
     UnitTally tally(Unit unit) {
         UnitTally before = tallies.get(unit.number());
-        Compared its = compared.get(unit.number());
-        if (its == null) {
+        Compared member = members.get(unit.number());
+        if (member == null) {
             return before;
         }
-        long[] dropped = new long[its.group.deduplicators.size()];
+        long[] dropped = new long[member.group.deduplicators.size()];
         for (long document = 0; document < before.kept(); document++) {
-            int by = its.number(document);
-            if (by > 0) {
-                dropped[by - 1]++;
+            int deduplicator = member.deduplicatorNumber(document);
+            if (deduplicator > 0) {
+                dropped[deduplicator - 1]++;
             }
         }
         List<OperatorTally> operators = new ArrayList<>(before.operators());
-        long left = before.kept();
+        long remaining = before.kept();
         int first = operators.size() - dropped.length;
         for (int i = 0; i < dropped.length && first >= 0; i++) {
-            OperatorTally signed = operators.get(first + i);
-            operators.set(first + i, new OperatorTally(signed.name(), left, left - dropped[i], 0, signed.nanos()));
-            left -= dropped[i];
+            OperatorTally beforeSearch = operators.get(first + i);
+            operators.set(first + i, new OperatorTally(beforeSearch.name(), remaining, remaining - dropped[i], 0, beforeSearch.nanos()));
+            remaining -= dropped[i];
         }
-        return before.with(left, operators);
+        return before.with(remaining, operators);
     }
 
     @Override

@@ -22,10 +22,10 @@ import java.util.concurrent.Semaphore;
  */
 final class DigestedOutput extends FilterOutputStream {
     private static final int CHUNK_BYTES = 1 << 16;
-    private static final int MOST_WAITING = 8;
+    private static final int MAX_PENDING_CHUNKS = 8;
 
     private final MessageDigest sha256 = sha256();
-    private final Semaphore room = new Semaphore(MOST_WAITING);
+    private final Semaphore freeSlots = new Semaphore(MAX_PENDING_CHUNKS);
     private final ExecutorService digester = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "prepare-digest");
         thread.setDaemon(true);
@@ -57,10 +57,10 @@ final class DigestedOutput extends FilterOutputStream {
     public void write(byte[] bytes, int offset, int length) throws IOException {
         out.write(bytes, offset, length);
         for (int done = 0; done < length; ) {
-            int more = Math.min(length - done, CHUNK_BYTES - filled);
-            System.arraycopy(bytes, offset + done, chunk, filled, more);
-            filled += more;
-            done += more;
+            int count = Math.min(length - done, CHUNK_BYTES - filled);
+            System.arraycopy(bytes, offset + done, chunk, filled, count);
+            filled += count;
+            done += count;
             if (filled == CHUNK_BYTES) {
                 digestChunk();
             }
@@ -71,13 +71,13 @@ final class DigestedOutput extends FilterOutputStream {
         byte[] full = chunk;
         int length = filled;
         try {
-            room.acquire();
+            freeSlots.acquire();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while " + MOST_WAITING + " chunks waited to be digested");
+            throw new InterruptedIOException("interrupted while " + MAX_PENDING_CHUNKS + " chunks waited to be digested");
         }
         digested = digested.thenRunAsync(() -> sha256.update(full, 0, length), digester);
-        var unused = digested.whenComplete((done, failure) -> room.release());
+        var unused = digested.whenComplete((done, failure) -> freeSlots.release());
         chunk = new byte[CHUNK_BYTES];
         filled = 0;
     }

@@ -45,7 +45,7 @@ final class DocumentFile {
         this.folder = folder;
         this.store = store;
         this.name = plan.spec().sets().get(set).name() + ".jsonl";
-        this.file = new ResultFiles(folder, store).aside(name);
+        this.file = new ResultFiles(folder, store).stagingPath(name);
         this.state = new StateFile<>(folder, name + ".position", Position.class);
     }
 

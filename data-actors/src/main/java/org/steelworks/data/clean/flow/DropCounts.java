@@ -9,7 +9,7 @@ import org.steelworks.data.read.unit.OperatorTally;
 
 /** Counts the documents that each operator dropped. */
 public final class DropCounts {
-    private static final int SHOWN = 3;
+    private static final int MAX_SHOWN = 3;
 
     private DropCounts() {}
 
@@ -26,7 +26,7 @@ public final class DropCounts {
         Map<String, Long> sorted = new LinkedHashMap<>();
         dropped.entrySet().stream()
                 .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
-                .forEach(one -> sorted.put(one.getKey(), one.getValue()));
+                .forEach(entry -> sorted.put(entry.getKey(), entry.getValue()));
         return sorted;
     }
 
@@ -34,10 +34,10 @@ public final class DropCounts {
      * Formats the largest counts, such as {@code alphanumeric_filter (1,200), text_length_filter (31)}. Empty if
      * nothing was dropped.
      */
-    public static String most(PrepareReport report) {
+    public static String formatLargest(PrepareReport report) {
         return of(report).entrySet().stream()
-                .limit(SHOWN)
-                .map(one -> String.format(Locale.ROOT, "%s (%,d)", one.getKey(), one.getValue()))
+                .limit(MAX_SHOWN)
+                .map(entry -> String.format(Locale.ROOT, "%s (%,d)", entry.getKey(), entry.getValue()))
                 .collect(Collectors.joining(", "));
     }
 }

@@ -26,11 +26,11 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     /** The option of {@code steel prepare} and {@code steel quickstart} that leaves an operator out. */
     public static final String OPTION = "--skip-operator";
 
-    private static final double HEAVY = 0.1;
+    private static final double WARNING_SHARE = 0.1;
     /** The minimum share of the text for showing a cause other than the largest. */
-    private static final double NOTABLE = 0.02;
+    private static final double MIN_CAUSE_SHARE = 0.02;
 
-    private static final int EXCERPT = 80;
+    private static final int EXCERPT_LENGTH = 80;
     private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}]+");
 
     public DroppedText {
@@ -65,7 +65,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
             PrepareReport.SetReport set = sets.get(s);
             for (int i = 0; i < set.tally().operators().size(); i++) {
                 String name = set.tally().operators().get(i).name();
-                OperatorEvidence seen = evidence.get(s).operators().get(i);
+                OperatorEvidence operatorEvidence = evidence.get(s).operators().get(i);
                 if (!set.duplicates(i).isEmpty()) {
                     causes.putIfAbsent(
                             name,
@@ -73,11 +73,11 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
                                     name,
                                     duplicateBytes.get(name),
                                     set.duplicates(i).get(0)));
-                } else if (seen.droppedBytes() > 0) {
-                    DropExample first = seen.examples().get(0);
+                } else if (operatorEvidence.droppedBytes() > 0) {
+                    DropExample first = operatorEvidence.examples().get(0);
                     String place = place(first.source(), first.index());
                     Cause cause =
-                            new Cause(name, seen.droppedBytes(), place, line(first.before()), seen.firstDroppedBy());
+                            new Cause(name, operatorEvidence.droppedBytes(), place, line(first.before()), operatorEvidence.firstDroppedBy());
                     causes.merge(name, cause, Cause::plus);
                 }
             }
@@ -101,9 +101,9 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
 
     private static String line(String text) {
         String line = INVISIBLE.matcher(text).replaceAll(" ").strip();
-        return line.codePointCount(0, line.length()) <= EXCERPT
+        return line.codePointCount(0, line.length()) <= EXCERPT_LENGTH
                 ? line
-                : line.substring(0, line.offsetByCodePoints(0, EXCERPT)) + "…";
+                : line.substring(0, line.offsetByCodePoints(0, EXCERPT_LENGTH)) + "…";
     }
 
     public long droppedBytes() {
@@ -112,11 +112,11 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
 
     /** Returns the causes to warn about. Empty unless more than a tenth of the text was dropped. */
     public List<Cause> heavyCauses() {
-        if (share(droppedBytes()) <= HEAVY) {
+        if (share(droppedBytes()) <= WARNING_SHARE) {
             return List.of();
         }
         return causes.stream()
-                .filter(cause -> cause.equals(causes.get(0)) || share(cause.bytes) >= NOTABLE)
+                .filter(cause -> cause.equals(causes.get(0)) || share(cause.bytes) >= MIN_CAUSE_SHARE)
                 .toList();
     }
 

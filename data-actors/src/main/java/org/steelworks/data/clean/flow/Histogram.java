@@ -12,30 +12,30 @@ final class Histogram {
     /** A bound of at least this magnitude means unbounded. */
     static final double NO_BOUND = 9e18;
 
-    private static final int BAR = 14;
+    private static final int BAR_WIDTH = 14;
     private static final int HEIGHT = 130;
     private static final int LEFT = 60;
     private static final int TOP = 18;
-    private static final int BELOW = 40;
-    private static final int LEAST_WIDTH = 280;
+    private static final int BOTTOM = 40;
+    private static final int MIN_WIDTH = 280;
     /** The number of bars between axis labels. The value doubles over this distance. */
     private static final int LABEL_EVERY = 8;
 
     private final TreeMap<Integer, Long> bins;
     private final StatisticRange range;
     /** The first nonempty bin above zero. The bar for zero, if any, is drawn directly before it. */
-    private final int second;
+    private final int firstPositiveBin;
 
-    private final boolean zero;
+    private final boolean hasZeroBin;
     private final int bars;
 
     private Histogram(Map<Integer, Long> bins, StatisticRange range) {
         this.bins = new TreeMap<>(bins);
         this.range = range;
-        zero = this.bins.firstKey() == 0;
+        hasZeroBin = this.bins.firstKey() == 0;
         Integer above = this.bins.higherKey(0);
-        second = above == null ? 1 : above;
-        bars = (zero ? 1 : 0) + (above == null ? 0 : this.bins.lastKey() - second + 1);
+        firstPositiveBin = above == null ? 1 : above;
+        bars = (hasZeroBin ? 1 : 0) + (above == null ? 0 : this.bins.lastKey() - firstPositiveBin + 1);
     }
 
     /** @param bins the counts by bin, which must not be empty */
@@ -43,63 +43,63 @@ final class Histogram {
         new Histogram(bins, range).draw(page);
     }
 
-    private int place(int bin) {
-        return bin == 0 ? 0 : bin - second + (zero ? 1 : 0);
+    private int barIndex(int bin) {
+        return bin == 0 ? 0 : bin - firstPositiveBin + (hasZeroBin ? 1 : 0);
     }
 
     private void draw(Html page) {
-        int width = Math.max(LEAST_WIDTH, LEFT + bars * BAR + 30);
-        long most = bins.values().stream().mapToLong(Long::longValue).max().orElse(1);
+        int width = Math.max(MIN_WIDTH, LEFT + bars * BAR_WIDTH + 30);
+        long maxCount = bins.values().stream().mapToLong(Long::longValue).max().orElse(1);
         page.add(
                 "<svg viewBox='0 0 %d %d' width='%d' role=img aria-label='%s'>",
-                width, TOP + HEIGHT + BELOW, width, "documents by " + Html.escaped(range.statistic()));
+                width, TOP + HEIGHT + BOTTOM, width, "documents by " + Html.escaped(range.statistic()));
         page.add("<text x=0 y=11>documents</text>");
-        page.add("<text x='%d' y='%d' text-anchor=end>%,d</text>", LEFT - 6, TOP + 10, most);
+        page.add("<text x='%d' y='%d' text-anchor=end>%,d</text>", LEFT - 6, TOP + 10, maxCount);
         page.add("<text x='%d' y='%d' text-anchor=end>0</text>", LEFT - 6, TOP + HEIGHT);
-        bins.forEach((bin, count) -> bar(bin, count, most, page));
+        bins.forEach((bin, count) -> bar(bin, count, maxCount, page));
         page.add(
                 "<line class=axis x1='%d' y1='%d' x2='%d' y2='%d'/>",
-                LEFT, TOP + HEIGHT, LEFT + bars * BAR, TOP + HEIGHT);
-        if (zero) {
+                LEFT, TOP + HEIGHT, LEFT + bars * BAR_WIDTH, TOP + HEIGHT);
+        if (hasZeroBin) {
             label(0, 0, page);
         }
-        for (int bin = second; bin <= second + bars - (zero ? 1 : 0); bin += LABEL_EVERY) {
-            label(place(bin), Bins.lower(bin), page);
+        for (int bin = firstPositiveBin; bin <= firstPositiveBin + bars - (hasZeroBin ? 1 : 0); bin += LABEL_EVERY) {
+            label(barIndex(bin), Bins.lower(bin), page);
         }
         bound(range.min(), page);
         bound(range.max(), page);
         page.add(
-                "<text x='%d' y='%d'>%s</text></svg>", LEFT, TOP + HEIGHT + BELOW - 8, Html.escaped(range.statistic()));
+                "<text x='%d' y='%d'>%s</text></svg>", LEFT, TOP + HEIGHT + BOTTOM - 8, Html.escaped(range.statistic()));
     }
 
-    private void bar(int bin, long count, long most, Html page) {
+    private void bar(int bin, long count, long maxCount, Html page) {
         double low = Bins.lower(bin);
         double high = Bins.lower(bin + 1);
-        boolean out = (bin == 0 ? 0 < range.min() : high <= range.min()) || low > range.max();
-        long height = Math.max(1, Math.round((double) HEIGHT * count / most));
+        boolean outOfRange = (bin == 0 ? 0 < range.min() : high <= range.min()) || low > range.max();
+        long height = Math.max(1, Math.round((double) HEIGHT * count / maxCount));
         page.add(
                 "<rect x='%d' y='%d' width='%d' height='%d'%s><title>%s to %s: %,d</title></rect>",
-                LEFT + place(bin) * BAR,
+                LEFT + barIndex(bin) * BAR_WIDTH,
                 TOP + HEIGHT - height,
-                BAR - 1,
+                BAR_WIDTH - 1,
                 height,
-                out ? " class=out" : "",
+                outOfRange ? " class=out" : "",
                 number(low),
                 number(high),
                 count);
     }
 
-    private static void label(int place, double value, Html page) {
-        page.add("<text x='%d' y='%d'>%s</text>", LEFT + place * BAR, TOP + HEIGHT + 14, number(value));
+    private static void label(int barIndex, double value, Html page) {
+        page.add("<text x='%d' y='%d'>%s</text>", LEFT + barIndex * BAR_WIDTH, TOP + HEIGHT + 14, number(value));
     }
 
     private void bound(double value, Html page) {
         int bin = Bins.of(value);
-        if (value <= 0 || value >= NO_BOUND || bin < second || place(bin) >= bars) {
+        if (value <= 0 || value >= NO_BOUND || bin < firstPositiveBin || barIndex(bin) >= bars) {
             return;
         }
         double within = (value - Bins.lower(bin)) / (Bins.lower(bin + 1) - Bins.lower(bin));
-        long x = Math.round(LEFT + (place(bin) + within) * BAR);
+        long x = Math.round(LEFT + (barIndex(bin) + within) * BAR_WIDTH);
         page.add("<line class=bound x1='%d' y1='%d' x2='%d' y2='%d'/>", x, TOP - 4, x, TOP + HEIGHT);
         page.add("<text x='%d' y='11' text-anchor=middle>%s</text>", x, number(value));
     }

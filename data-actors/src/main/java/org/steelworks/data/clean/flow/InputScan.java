@@ -29,56 +29,56 @@ import org.steelworks.text.encoding.Encoding;
  */
 record InputScan(List<InputFile> files, List<String> notes) {
     /** The maximum number of causes in an error message. */
-    private static final int NAMED = 3;
+    private static final int MAX_LISTED_CAUSES = 3;
 
-    /** @param longest the maximum record size in bytes */
-    static InputScan of(List<InputSet> sets, ReadingRules rules, int longest, Consumer<Path> opening) {
+    /** @param maxRecordBytes the maximum record size in bytes */
+    static InputScan of(List<InputSet> sets, ReadingRules rules, int maxRecordBytes, Consumer<Path> onOpen) {
         List<InputFile> files = new ArrayList<>();
         List<String> notes = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
             int before = files.size();
-            Scan scan = new Scan(set, sets.get(set), rules, longest, files, new PassedOver(), new ReadAs(), opening);
+            Scan scan = new Scan(set, sets.get(set), rules, maxRecordBytes, files, new PassedOver(), new ReadAs(), onOpen);
             sets.get(set).paths().forEach(scan::root);
             if (files.size() == before) {
-                throw nothingIn(sets.get(set), rules, scan.passedOver.told());
+                throw noInputFailure(sets.get(set), rules, scan.skipped.summarize());
             }
-            notes.addAll(scan.passedOver.told());
-            notes.addAll(scan.readAs.told());
+            notes.addAll(scan.skipped.summarize());
+            notes.addAll(scan.readAs.summarize());
         }
         return new InputScan(List.copyOf(files), List.copyOf(notes));
     }
 
-    private static PrepareFailure nothingIn(InputSet set, ReadingRules rules, List<String> passedOver) {
-        List<String> first = passedOver.subList(0, Math.min(NAMED, passedOver.size()));
-        int more = passedOver.size() - first.size();
+    private static PrepareFailure noInputFailure(InputSet set, ReadingRules rules, List<String> skipped) {
+        List<String> first = skipped.subList(0, Math.min(MAX_LISTED_CAUSES, skipped.size()));
+        int more = skipped.size() - first.size();
         return new PrepareFailure("input set \"" + set.name() + "\": nothing to read in " + set.paths()
                 + (first.isEmpty()
                         ? ""
                         : " (" + String.join("; ", first) + (more > 0 ? "; " + more + " more" : "") + ")")
                 + "; give a file of that format, or a folder with files that "
-                + NameRule.of(set.format(), rules).described());
+                + NameRule.of(set.format(), rules).describe());
     }
 
     private record Scan(
             int set,
             InputSet inputs,
             ReadingRules rules,
-            int longest,
+            int maxRecordBytes,
             List<InputFile> files,
-            PassedOver passedOver,
+            PassedOver skipped,
             ReadAs readAs,
-            Consumer<Path> opening) {
+            Consumer<Path> onOpen) {
         void root(Path root) {
-            opening.accept(root);
+            onOpen.accept(root);
             try {
                 for (Path path : paths(root)) {
-                    opening.accept(path);
+                    onOpen.accept(path);
                     try {
                         file(root, path);
                     } catch (FormatScan.NotRead e) {
-                        passedOver.add(path, e.getMessage());
+                        skipped.add(path, e.getMessage());
                     } catch (AccessDeniedException e) {
-                        passedOver.add(path, "permission to read it is denied; check its permissions");
+                        skipped.add(path, "permission to read it is denied; check its permissions");
                     }
                 }
             } catch (NoSuchFileException e) {
@@ -94,11 +94,11 @@ record InputScan(List<InputFile> files, List<String> notes) {
 
         /** Steel-LLM's data sets are read whole, as its scripts read them. */
         private List<Path> paths(Path root) throws IOException {
-            List<Path> all = FolderFiles.of(root, NameRule.of(inputs.format(), rules), passedOver);
+            List<Path> all = FolderFiles.of(root, NameRule.of(inputs.format(), rules), skipped);
             boolean ordinary =
                     List.of(RawFormat.AUTO, RawFormat.JSONL, RawFormat.RECORDS).contains(inputs.format());
             return ordinary && rules == ReadingRules.CORRECTED
-                    ? DatasetFolder.withoutHeldOut(root, all, passedOver)
+                    ? DatasetFolder.withoutHeldOut(root, all, skipped)
                     : all;
         }
 
@@ -108,15 +108,15 @@ record InputScan(List<InputFile> files, List<String> notes) {
                     .replace('\\', '/');
             long bytes = Files.size(path);
             if (bytes == 0) {
-                passedOver.add(path, "it is empty");
+                skipped.add(path, "it is empty");
                 return;
             }
             if (!Files.isReadable(path)) {
                 throw new AccessDeniedException(path.toString());
             }
-            FormatScan scan = new FormatScan(source, path, inputs.textField(), inputs.texts(), longest);
-            FormatScan.Found found = inputs.format() == RawFormat.AUTO ? scan.found() : named(source, path);
-            scan.notes(found).forEach(note -> passedOver.addPart(path, note));
+            FormatScan scan = new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes);
+            FormatScan.Found found = inputs.format() == RawFormat.AUTO ? scan.found() : withExplicitFormat(source, path);
+            scan.notes(found).forEach(note -> skipped.addPart(path, note));
             if (inputs.texts().encoding() == null) {
                 readAs.add(source, found.encoding());
             }
@@ -125,9 +125,9 @@ record InputScan(List<InputFile> files, List<String> notes) {
                     set, source, path, bytes, modifiedMs, found.format(), found.container(), found.encoding()));
         }
 
-        private FormatScan.Found named(String source, Path path) throws IOException, FormatScan.NotRead {
+        private FormatScan.Found withExplicitFormat(String source, Path path) throws IOException, FormatScan.NotRead {
             if (inputs.format() == RawFormat.PAGE) {
-                return new FormatScan(source, path, inputs.textField(), inputs.texts(), longest).ofPage();
+                return new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes).ofPage();
             }
             Encoding encoding = inputs.texts().encoding() == null
                     ? Encoding.UTF_8

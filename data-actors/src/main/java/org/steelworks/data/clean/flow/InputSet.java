@@ -29,27 +29,27 @@ public record InputSet(
         OperatorRecipe recipe,
         String recipeDigest) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
-    private static final Set<String> TAKEN = Set.of("quarantine", "trace", "events");
+    private static final Set<String> RESERVED_NAMES = Set.of("quarantine", "trace", "events");
 
     /** A set whose plain records keep their text in {@code text}. */
     public InputSet(String name, List<Path> paths, RawFormat format, OperatorRecipe recipe, String recipeDigest) {
-        this(name, paths, format, TextField.TEXT, TextFiles.USUAL, recipe, recipeDigest);
+        this(name, paths, format, TextField.TEXT, TextFiles.DEFAULT, recipe, recipeDigest);
     }
 
     /**
      * The maximum length in characters of a document split from a text file. It is 90% of the filters' limit, since
      * mappers may add text.
      */
-    public int longestDocument() {
-        int kept = recipe.longestDocument();
-        return kept == Integer.MAX_VALUE ? kept : Math.max(1, kept / 10 * 9);
+    public int maxDocumentChars() {
+        int limit = recipe.maxDocumentChars();
+        return limit == Integer.MAX_VALUE ? limit : Math.max(1, limit / 10 * 9);
     }
 
     public InputSet {
         paths = List.copyOf(paths);
-        if (!NAME.matcher(name).matches() || TAKEN.contains(name)) {
+        if (!NAME.matcher(name).matches() || RESERVED_NAMES.contains(name)) {
             throw new IllegalArgumentException("input set \"" + name + "\": a name has letters, digits, dot, dash and "
-                    + "underscore, at most 100, begins with a letter or digit, and is not one of " + TAKEN);
+                    + "underscore, at most 100, begins with a letter or digit, and is not one of " + RESERVED_NAMES);
         }
         if (paths.isEmpty()) {
             throw new IllegalArgumentException(

@@ -111,8 +111,8 @@ final class MeasuredRecipe {
         }
 
         @Override
-        public Likeness likeness() {
-            return deduplicator.likeness();
+        public Likeness similarity() {
+            return deduplicator.similarity();
         }
     }
 
@@ -133,16 +133,16 @@ final class MeasuredRecipe {
         }
 
         @Override
-        public Verdict judge(String text) {
+        public Verdict evaluate(String text) {
             long startNs = meter.start();
-            Verdict verdict = filter.judge(text);
+            Verdict verdict = filter.evaluate(text);
             meter.count(verdict.keep(), false, startNs);
             return verdict;
         }
 
         @Override
-        public Verdict look(String text) {
-            return filter.look(text);
+        public Verdict evaluateUncounted(String text) {
+            return filter.evaluateUncounted(text);
         }
     }
 }

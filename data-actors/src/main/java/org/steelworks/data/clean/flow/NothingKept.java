@@ -10,20 +10,20 @@ public final class NothingKept {
     private NothingKept() {}
 
     /** Describes the causes, largest first. Returns empty if any document was kept. */
-    public static Optional<String> sentence(PrepareReport report) {
+    public static Optional<String> explain(PrepareReport report) {
         UnitTally total = report.total();
         if (total.kept() > 0) {
             return Optional.empty();
         }
         if (total.documents() == 0) {
-            long left =
+            long skipped =
                     total.skipped().values().stream().mapToLong(Long::longValue).sum();
             return Optional.of(String.format(
                     Locale.ROOT,
                     "nothing was kept: no document could be read (%,d records in quarantine.jsonl with their "
                             + "causes, %,d skipped by the input format)",
                     total.quarantined(),
-                    left));
+                    skipped));
         }
         List<String> causes = DropCounts.of(report).entrySet().stream()
                 .map(cause -> String.format(Locale.ROOT, "%s dropped %,d", cause.getKey(), cause.getValue()))

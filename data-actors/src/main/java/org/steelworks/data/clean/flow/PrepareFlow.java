@@ -33,17 +33,17 @@ public final class PrepareFlow {
     private final PreparePlan plan;
     private final UnitFolder folder;
     private final UnitStore store;
-    private final Executor cleaning;
+    private final Executor executor;
     private final LongSupplier nanoClock;
-    private final SharedKillSwitch aborted = KillSwitches.shared("prepare");
+    private final SharedKillSwitch killSwitch = KillSwitches.shared("prepare");
 
-    /** @param cleaning runs the operators. Its thread count limits CPU use. */
+    /** @param executor runs the operators. Its thread count limits CPU use. */
     public PrepareFlow(
-            PreparePlan plan, UnitFolder folder, UnitStore store, Executor cleaning, LongSupplier nanoClock) {
+            PreparePlan plan, UnitFolder folder, UnitStore store, Executor executor, LongSupplier nanoClock) {
         this.plan = plan;
         this.folder = folder;
         this.store = store;
-        this.cleaning = cleaning;
+        this.executor = executor;
         this.nanoClock = nanoClock;
     }
 
@@ -75,7 +75,7 @@ public final class PrepareFlow {
 
     /** Fails all units that are running or begin later; each ends when its files are closed. */
     public void abort() {
-        aborted.abort(new CancellationException("cleaning was stopped"));
+        killSwitch.abort(new CancellationException("cleaning was stopped"));
     }
 
     private Source<CleanedBatch, ?> stream(Unit unit, BatchCleaner cleaner) {
@@ -84,15 +84,15 @@ public final class PrepareFlow {
                                 plan.spec(),
                                 unit,
                                 plan.set(unit).textField(),
-                                plan.set(unit).longestDocument())),
+                                plan.set(unit).maxDocumentChars())),
                         reader -> guarded(reader::next),
                         UnitReader::close)
                 .mapAsync(
                         // Queue one extra batch, so that a thread that finishes does not wait.
                         plan.spec().parallelism() + 1,
-                        batch -> CompletableFuture.supplyAsync(() -> cleaner.clean(batch), cleaning))
+                        batch -> CompletableFuture.supplyAsync(() -> cleaner.clean(batch), executor))
                 .takeWhile(batch -> !batch.aborted(), true)
-                .via(aborted.flow());
+                .via(killSwitch.flow());
     }
 
     /** Pekko exits the JVM if a stream overflows its stack, so the error becomes a failure of the unit. */

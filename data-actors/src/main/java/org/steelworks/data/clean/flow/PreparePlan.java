@@ -46,9 +46,9 @@ public record PreparePlan(
         return of(spec, path -> {});
     }
 
-    /** @param opening receives each folder or file before it is read */
-    public static PreparePlan of(PrepareSpec spec, Consumer<Path> opening) {
-        InputScan scan = InputScan.of(spec.sets(), spec.rules(), spec.longestLine(), opening);
+    /** @param onOpen receives each folder or file before it is read */
+    public static PreparePlan of(PrepareSpec spec, Consumer<Path> onOpen) {
+        InputScan scan = InputScan.of(spec.sets(), spec.rules(), spec.longestLine(), onOpen);
         List<Unit> units = UnitPlan.of(scan.files(), spec.unitBytes(), spec.rules() == ReadingRules.COMPAT);
         if (units.isEmpty()) {
             throw new PrepareFailure("all input files of "
@@ -122,37 +122,37 @@ public record PreparePlan(
     }
 
     private static String digest(int version, PrepareSpec spec, List<InputFile> files) {
-        StringBuilder described = new StringBuilder();
-        described.append(version).append('|').append(spec.rules()).append('|').append(spec.traceDocuments());
-        described
+        StringBuilder description = new StringBuilder();
+        description.append(version).append('|').append(spec.rules()).append('|').append(spec.traceDocuments());
+        description
                 .append('|')
                 .append(spec.unitBytes())
                 .append('|')
                 .append(spec.longestLine())
                 .append('\n');
         for (InputSet set : spec.sets()) {
-            described.append(set.name()).append('|').append(set.recipe().name());
-            described.append('|').append(set.recipeDigest());
-            described.append('|').append(set.textField().name()).append('\n');
+            description.append(set.name()).append('|').append(set.recipe().name());
+            description.append('|').append(set.recipeDigest());
+            description.append('|').append(set.textField().name()).append('\n');
         }
         for (InputFile file : files) {
-            described
+            description
                     .append(file.set())
                     .append('|')
                     .append(file.source())
                     .append('|')
                     .append(file.path());
-            described.append('|').append(file.bytes()).append('|').append(file.modifiedMs());
-            described.append('|').append(file.format());
-            described.append('|').append(file.container());
+            description.append('|').append(file.bytes()).append('|').append(file.modifiedMs());
+            description.append('|').append(file.format());
+            description.append('|').append(file.container());
             if (file.encoding() != Encoding.UTF_8) {
-                described.append('|').append(file.encoding());
+                description.append('|').append(file.encoding());
             }
-            described.append('\n');
+            description.append('\n');
         }
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256")
-                    .digest(described.toString().getBytes(StandardCharsets.UTF_8));
+                    .digest(description.toString().getBytes(StandardCharsets.UTF_8));
             return HexFormat.of().formatHex(digest, 0, 16);
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);

@@ -10,7 +10,7 @@ import org.steelworks.data.read.record.ReadingRules;
  * @param sets the input sets, with distinct names. Each becomes one file of documents.
  * @param out the output folder, created if necessary
  * @param rules how malformed input is handled
- * @param traceDocuments the number of documents in {@code trace.jsonl}, at most {@link #LARGEST_SAMPLE}. 0 disables the
+ * @param traceDocuments the number of documents in {@code trace.jsonl}, at most {@link #MAX_TRACE_SAMPLE}. 0 disables the
  *     trace, and {@link #ALL} traces every document.
  * @param parallelism the number of batches cleaned concurrently
  * @param unitBytes the size of a unit on disk
@@ -28,10 +28,10 @@ public record PrepareSpec(
     public static final int ALL = Integer.MAX_VALUE;
 
     /** Limits memory use, since each running unit holds the hashes of a full sample. */
-    public static final int LARGEST_SAMPLE = 1_000_000;
+    public static final int MAX_TRACE_SAMPLE = 1_000_000;
 
     public static final long DEFAULT_UNIT_BYTES = 16L << 20;
-    public static final int DEFAULT_LONGEST_LINE = 64 << 20;
+    public static final int DEFAULT_MAX_LINE_BYTES = 64 << 20;
 
     public PrepareSpec {
         sets = List.copyOf(sets);
@@ -45,9 +45,9 @@ public record PrepareSpec(
             throw new IllegalArgumentException("parallelism " + parallelism + ", unit bytes " + unitBytes
                     + " and longest line " + longestLine + " must be at least 1");
         }
-        if (traceDocuments < 0 || (traceDocuments > LARGEST_SAMPLE && traceDocuments != ALL)) {
+        if (traceDocuments < 0 || (traceDocuments > MAX_TRACE_SAMPLE && traceDocuments != ALL)) {
             throw new IllegalArgumentException("a trace of " + traceDocuments + " documents is not from 0 to "
-                    + LARGEST_SAMPLE + "; trace all of them, or fewer");
+                    + MAX_TRACE_SAMPLE + "; trace all of them, or fewer");
         }
     }
 
@@ -74,7 +74,7 @@ public record PrepareSpec(
     /** Creates a spec with the corrected rules, no trace and default sizes. */
     public static PrepareSpec of(List<InputSet> sets, Path out, int parallelism) {
         return new PrepareSpec(
-                sets, out, ReadingRules.CORRECTED, 0, parallelism, DEFAULT_UNIT_BYTES, DEFAULT_LONGEST_LINE);
+                sets, out, ReadingRules.CORRECTED, 0, parallelism, DEFAULT_UNIT_BYTES, DEFAULT_MAX_LINE_BYTES);
     }
 
     /** Traces every document or none. */
@@ -95,7 +95,7 @@ public record PrepareSpec(
         return new PrepareSpec(sets, out, rules, traceDocuments, parallelism, bytes, longestLine);
     }
 
-    public PrepareSpec withLongestLine(int bytes) {
+    public PrepareSpec withMaxLineBytes(int bytes) {
         return new PrepareSpec(sets, out, rules, traceDocuments, parallelism, unitBytes, bytes);
     }
 }

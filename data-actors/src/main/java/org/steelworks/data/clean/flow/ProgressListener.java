@@ -23,8 +23,8 @@ public interface ProgressListener {
     static ProgressListener of(Consumer<String> print, ProgressListener progress) {
         return new ProgressListener() {
             @Override
-            public void progress(PrepareProgress now) {
-                progress.progress(now);
+            public void progress(PrepareProgress update) {
+                progress.progress(update);
             }
 
             @Override
@@ -35,7 +35,7 @@ public interface ProgressListener {
     }
 
     /** Receives events about data nodes and their units. Never called for in-process runs. */
-    default void node(NodeNews news) {}
+    default void node(NodeNews event) {}
 
     /**
      * An event about a data node.
@@ -43,7 +43,7 @@ public interface ProgressListener {
      * @param node the node's address
      * @param reason a one-sentence description
      */
-    record NodeNews(What what, String node, Reason reason) {}
+    record NodeNews(What type, String node, Reason reason) {}
 
     /** The type of a node event. */
     enum What {

@@ -58,8 +58,8 @@ public final class Publication {
      * @throws PrepareFailure if the inputs contain no document, or a model file has changed since the job started
      */
     public PrepareReport publish(int threads, IntConsumer progress) throws IOException {
-        refuseEmpty(total(tallies));
-        refuseOtherModels();
+        requireDocuments(total(tallies));
+        requireUnchangedModels();
         PrepareReport report;
         try (Deduplication duplicates = new Deduplication(plan, folder, tallies)) {
             UnitLines lines = new UnitLines(plan, folder, tallies, duplicates);
@@ -69,7 +69,7 @@ public final class Publication {
                     Files.deleteIfExists(folder.part(unit.number(), part));
                 }
             }
-            report = wholeReport(summary, writeDocuments(lines, threads, progress));
+            report = buildReport(summary, writeDocuments(lines, threads, progress));
         }
         ReportFile.retract(plan.spec().out(), report.outputs());
         files.publish(report.outputs(), plan.spec().out());
@@ -109,7 +109,7 @@ public final class Publication {
         progress.accept(unitsWritten);
     }
 
-    private PrepareReport wholeReport(Summary summary, List<DocumentFile.Position> documents) {
+    private PrepareReport buildReport(Summary summary, List<DocumentFile.Position> documents) {
         List<PrepareReport.Output> outputs = new ArrayList<>();
         Map<String, Long> duplicateBytes = new HashMap<>();
         long keptBytes = -summary.total.kept() * DocumentText.FRAME_BYTES;
@@ -145,29 +145,29 @@ public final class Publication {
         if (plan.spec().trace()) {
             outputs.add(files.write("trace.jsonl", lines::traces));
         }
-        Map<Integer, UnitTally> told = new HashMap<>();
-        plan.units().forEach(unit -> told.put(unit.number(), duplicates.tally(unit)));
-        SetEvidence shown = new SetEvidence(plan, folder, tallies, duplicates);
+        Map<Integer, UnitTally> finalTallies = new HashMap<>();
+        plan.units().forEach(unit -> finalTallies.put(unit.number(), duplicates.tally(unit)));
+        SetEvidence setEvidence = new SetEvidence(plan, folder, tallies, duplicates);
         List<PrepareReport.SetReport> reports = new ArrayList<>();
         List<ReportPage.Part> parts = new ArrayList<>();
         for (int set = 0; set < plan.spec().sets().size(); set++) {
-            PrepareReport.SetReport report = report(set, told, shown);
+            PrepareReport.SetReport report = report(set, finalTallies, setEvidence);
             reports.add(report);
             parts.add(new ReportPage.Part(
                     report, plan.spec().sets().get(set).recipe(), evidence.get().get(set)));
         }
-        UnitTally total = total(told);
+        UnitTally total = total(finalTallies);
         List<PrepareReport.Cause> quarantine = QuarantineCauses.of(plan, folder);
         String html = ReportPage.of(parts, new ReportPage.Whole(total, quarantine, plan.notes()));
         outputs.add(files.write("report.html", out -> out.write(html.getBytes(StandardCharsets.UTF_8))));
         return new Summary(reports, total, quarantine, evidence.get(), outputs);
     }
 
-    private PrepareReport.SetReport report(int set, Map<Integer, UnitTally> told, SetEvidence evidence)
+    private PrepareReport.SetReport report(int set, Map<Integer, UnitTally> finalTallies, SetEvidence evidence)
             throws IOException {
         InputSet inputs = plan.spec().sets().get(set);
         List<Unit> units = plan.units(set);
-        UnitTally tally = units.stream().map(u -> told.get(u.number())).reduce(UnitTally.NONE, UnitTally::plus);
+        UnitTally tally = units.stream().map(u -> finalTallies.get(u.number())).reduce(UnitTally.NONE, UnitTally::plus);
         int files = (int) units.stream().map(Unit::file).distinct().count();
         long bytes = units.stream().mapToLong(Unit::bytes).sum();
         return new PrepareReport.SetReport(
@@ -179,11 +179,11 @@ public final class Publication {
     }
 
     /** Rereads the model files in full, because a shared file system may return stale metadata. */
-    private void refuseOtherModels() {
+    private void requireUnchangedModels() {
         plan.spec().sets().stream()
                 .flatMap(set -> set.recipe().models().stream())
                 .distinct()
-                .map(ModelFile::changeOfContent)
+                .map(ModelFile::detectContentChange)
                 .flatMap(Optional::stream)
                 .findFirst()
                 .ifPresent(change -> {
@@ -191,7 +191,7 @@ public final class Publication {
                 });
     }
 
-    private void refuseEmpty(UnitTally total) throws IOException {
+    private void requireDocuments(UnitTally total) throws IOException {
         if (total.documents() > 0) {
             return;
         }

@@ -18,7 +18,7 @@ final class QuarantineCauses {
     /** Reasons that differ only in their numbers count as one cause. */
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
     /** Causes beyond this number are counted together. */
-    private static final int MOST = 100;
+    private static final int MAX_CAUSES = 100;
 
     private static final String OTHERS = "other causes";
 
@@ -39,9 +39,9 @@ final class QuarantineCauses {
             }
         }
         List<PrepareReport.Cause> sorted = new ArrayList<>(counted.causes.values());
-        sorted.sort((one, other) -> one.count() == other.count()
-                ? Long.compare(one.line(), other.line())
-                : Long.compare(other.count(), one.count()));
+        sorted.sort((left, right) -> left.count() == right.count()
+                ? Long.compare(left.line(), right.line())
+                : Long.compare(right.count(), left.count()));
         return sorted;
     }
 
@@ -49,7 +49,7 @@ final class QuarantineCauses {
         line++;
         String reason = reject.path("reason").asText();
         String kind = NUMBERS.matcher(reason).replaceAll("0");
-        if (causes.size() >= MOST && !causes.containsKey(kind)) {
+        if (causes.size() >= MAX_CAUSES && !causes.containsKey(kind)) {
             kind = OTHERS;
         }
         PrepareReport.Cause before = causes.get(kind);

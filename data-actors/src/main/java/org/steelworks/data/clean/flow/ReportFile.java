@@ -34,7 +34,7 @@ public final class ReportFile {
     }
 
     /** Returns the report in {@code out} if it belongs to this plan and all output files have their recorded sizes. */
-    public static Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
+    public static Optional<PrepareReport> readIfComplete(Path out, String planDigest) throws IOException {
         Optional<PrepareReport> found = read(out);
         if (found.isEmpty() || !found.get().plan().equals(planDigest)) {
             return Optional.empty();
@@ -62,13 +62,13 @@ public final class ReportFile {
 
     static void write(PrepareSpec spec, PrepareReport report, UnitStore store) throws IOException {
         Path out = spec.out();
-        Path aside = out.resolve(NAME + ".aside");
-        ObjectNode told = json(report);
-        told.set("input", input(spec));
-        try (OutputStream stream = store.create(aside)) {
-            stream.write(told.toPrettyString().getBytes(StandardCharsets.UTF_8));
+        Path tempFile = out.resolve(NAME + ".aside");
+        ObjectNode entry = json(report);
+        entry.set("input", input(spec));
+        try (OutputStream stream = store.create(tempFile)) {
+            stream.write(entry.toPrettyString().getBytes(StandardCharsets.UTF_8));
         }
-        store.publish(aside, out.resolve(NAME));
+        store.publish(tempFile, out.resolve(NAME));
     }
 
     /** Reads the report in {@code out}, regardless of its plan. */
@@ -115,14 +115,14 @@ public final class ReportFile {
             ArrayNode operators = node.putArray("operators");
             for (int i = 0; i < set.tally().operators().size(); i++) {
                 OperatorTally operator = set.tally().operators().get(i);
-                ObjectNode told = operators.addObject();
-                told.put("name", operator.name())
+                ObjectNode entry = operators.addObject();
+                entry.put("name", operator.name())
                         .put("in", operator.in())
                         .put("out", operator.out())
                         .put("changed", operator.changed())
                         .put("seconds", operator.nanos() / NANOS_PER_SECOND);
                 if (!set.duplicates(i).isEmpty()) {
-                    told.set("duplicates", JSON.valueToTree(set.duplicates(i)));
+                    entry.set("duplicates", JSON.valueToTree(set.duplicates(i)));
                 }
             }
         }

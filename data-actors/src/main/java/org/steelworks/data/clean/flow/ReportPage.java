@@ -23,7 +23,7 @@ import org.steelworks.data.read.unit.UnitTally;
 
 /** Renders the report as a self-contained HTML page. It omits timings, so it depends only on the inputs and rules. */
 final class ReportPage {
-    private static final int LABELS = 30;
+    private static final int MAX_LABELS = 30;
 
     private final Html page = new Html();
 
@@ -51,8 +51,8 @@ final class ReportPage {
         page.add("<title>Cleaning report</title><style>");
         page.add(style());
         page.add("</style><h1>Cleaning report</h1>");
-        kept(whole.total(), parts);
-        notRead(whole);
+        writeSummary(whole.total(), parts);
+        writeInputProblems(whole);
         if (parts.size() > 1) {
             page.add("<div class=wide><table><tr><th>input<th class=n>documents<th class=n>kept");
             parts.forEach(part -> page.add(
@@ -76,7 +76,7 @@ final class ReportPage {
     }
 
     /** Writes how many documents were kept and which operators dropped the rest. */
-    private void kept(UnitTally total, List<Part> parts) {
+    private void writeSummary(UnitTally total, List<Part> parts) {
         page.add(
                 "<p class=lead><b>%,d of %,d</b> documents were kept%s.",
                 total.kept(),
@@ -103,7 +103,7 @@ final class ReportPage {
         return String.format(Locale.ROOT, "%.1f %%", 100.0 * part / whole);
     }
 
-    private void notRead(Whole whole) {
+    private void writeInputProblems(Whole whole) {
         if (!whole.notes().isEmpty()) {
             page.add("<h2>Files</h2><ul>");
             whole.notes().forEach(note -> page.add("<li>" + Html.escaped(note)));
@@ -174,7 +174,7 @@ final class ReportPage {
         page.add("<h3>" + operator.name() + "</h3>");
         if (operator instanceof Filter filter && !evidence.bins().isEmpty()) {
             StatisticRange range = filter.range();
-            page.add("<p class=muted>Keeps documents whose " + range.statistic() + " is " + within(range) + ".</p>");
+            page.add("<p class=muted>Keeps documents whose " + range.statistic() + " is " + describeRange(range) + ".</p>");
             Histogram.draw(evidence.bins(), range, page);
             labels(evidence.labels());
             near("around " + range.minName() + " " + Histogram.number(range.min()), evidence.low());
@@ -195,12 +195,12 @@ final class ReportPage {
         }
     }
 
-    private static String within(StatisticRange range) {
-        boolean above = range.min() > -Histogram.NO_BOUND;
+    private static String describeRange(StatisticRange range) {
+        boolean hasMinimum = range.min() > -Histogram.NO_BOUND;
         if (range.max() >= Histogram.NO_BOUND) {
-            return above ? "at least " + Histogram.number(range.min()) : "any";
+            return hasMinimum ? "at least " + Histogram.number(range.min()) : "any";
         }
-        return above
+        return hasMinimum
                 ? "from " + Histogram.number(range.min()) + " to " + Histogram.number(range.max())
                 : "at most " + Histogram.number(range.max());
     }
@@ -210,8 +210,8 @@ final class ReportPage {
                 + side("kept instead", pair.kept(), "") + "</div>");
     }
 
-    private static String side(String what, DuplicatePair.Side side, String mark) {
-        return "<div class=muted>" + what + ": " + Html.escaped(side.set()) + ", " + place(side.source(), side.index())
+    private static String side(String label, DuplicatePair.Side side, String mark) {
+        return "<div class=muted>" + label + ": " + Html.escaped(side.set()) + ", " + location(side.source(), side.index())
                 + "</div><pre" + mark + ">" + Html.escaped(side.text()) + "</pre>";
     }
 
@@ -223,18 +223,18 @@ final class ReportPage {
         page.add("<table>");
         counts.entrySet().stream()
                 .sorted(Map.Entry.<String, Long>comparingByValue().reversed().thenComparing(Map.Entry.comparingByKey()))
-                .limit(LABELS)
+                .limit(MAX_LABELS)
                 .forEach(label -> page.add(
                         "<tr><td>%s<td class=n>%,d",
                         label.getKey().isEmpty() ? "nothing" : Html.escaped(label.getKey()), label.getValue()));
         page.add("</table>");
-        if (counts.size() > LABELS) {
-            page.add("<p class=muted>and %,d more</p>", counts.size() - LABELS);
+        if (counts.size() > MAX_LABELS) {
+            page.add("<p class=muted>and %,d more</p>", counts.size() - MAX_LABELS);
         }
     }
 
     private void example(DropExample example) {
-        page.add("<div class=example><div class=muted>" + place(example.source(), example.index()) + "</div>");
+        page.add("<div class=example><div class=muted>" + location(example.source(), example.index()) + "</div>");
         if (example.after() == null) {
             page.add("<pre class=gone>" + Html.escaped(example.before()) + "</pre></div>");
         } else {
@@ -251,13 +251,13 @@ final class ReportPage {
         for (Near text : texts) {
             page.add("<div class=example><div class=muted>" + Histogram.number(text.value()) + ", "
                     + (text.kept() ? "kept" : "<span class=gone>dropped</span>") + "; "
-                    + place(text.source(), text.index()) + "</div><pre>" + Html.escaped(text.text()) + "</pre></div>");
+                    + location(text.source(), text.index()) + "</div><pre>" + Html.escaped(text.text()) + "</pre></div>");
         }
         page.add("</details>");
     }
 
     /** Formats a document's location, converting its 0-based index to a 1-based number. */
-    private static String place(String source, long index) {
+    private static String location(String source, long index) {
         return String.format(Locale.ROOT, "%s, document %,d", Html.escaped(source), index + 1);
     }
 }

@@ -16,7 +16,7 @@ record ResultFiles(UnitFolder folder, UnitStore store) {
     }
 
     /** Returns the file's staging path, used until it is published. */
-    Path aside(String name) {
+    Path stagingPath(String name) {
         return folder.folder().resolve(name + ".whole");
     }
 
@@ -27,16 +27,16 @@ record ResultFiles(UnitFolder folder, UnitStore store) {
         try (out) {
             content.writeTo(out);
         }
-        store.publish(partial, aside(name));
-        return new PrepareReport.Output(name, Files.size(aside(name)), out.digest());
+        store.publish(partial, stagingPath(name));
+        return new PrepareReport.Output(name, Files.size(stagingPath(name)), out.digest());
     }
 
     /** Moves the files to {@code out}. An interrupted run may have moved some already. */
     void publish(List<PrepareReport.Output> files, Path out) throws IOException {
         for (PrepareReport.Output file : files) {
             Path target = out.resolve(file.file());
-            if (Files.exists(aside(file.file()))) {
-                store.publish(aside(file.file()), target);
+            if (Files.exists(stagingPath(file.file()))) {
+                store.publish(stagingPath(file.file()), target);
             }
             if (!Files.exists(target) || Files.size(target) != file.bytes()) {
                 throw StateFile.damaged(folder, target + " was changed or removed before the job finished");

@@ -44,9 +44,9 @@ final class SetEvidence {
             OperatorRecipe recipe = plan.spec().sets().get(set).recipe();
             Evidence all = Evidence.none(recipe);
             for (Unit unit : plan.units(set)) {
-                Evidence own = JSON.readValue(
+                Evidence unitEvidence = JSON.readValue(
                         folder.part(unit.number(), UnitFolder.Part.EVIDENCE).toFile(), Evidence.class);
-                all = all.plus(own.moved(starts.of(unit)), recipe);
+                all = all.plus(unitEvidence.shifted(starts.of(unit)), recipe);
             }
             sets.add(all);
         }
@@ -56,35 +56,35 @@ final class SetEvidence {
     /** Returns a set's first duplicate pairs, in one list per deduplicator. */
     List<List<DuplicatePair>> duplicates(int set) throws IOException {
         List<List<Deduplication.Pair>> all = duplicates.pairs(set);
-        Map<Deduplication.Place, DuplicatePair.Side> shown = shown(all);
+        Map<Deduplication.Place, DuplicatePair.Side> excerpts = excerpts(all);
         List<List<DuplicatePair>> pairs = new ArrayList<>();
-        for (List<Deduplication.Pair> of : all) {
-            pairs.add(of.stream()
-                    .map(pair -> new DuplicatePair(shown.get(pair.dropped()), shown.get(pair.kept())))
+        for (List<Deduplication.Pair> group : all) {
+            pairs.add(group.stream()
+                    .map(pair -> new DuplicatePair(excerpts.get(pair.dropped()), excerpts.get(pair.kept())))
                     .toList());
         }
         return pairs;
     }
 
-    private Map<Deduplication.Place, DuplicatePair.Side> shown(List<List<Deduplication.Pair>> pairs)
+    private Map<Deduplication.Place, DuplicatePair.Side> excerpts(List<List<Deduplication.Pair>> pairs)
             throws IOException {
         Map<Unit, Set<Long>> wanted = new HashMap<>();
-        for (List<Deduplication.Pair> of : pairs) {
-            for (Deduplication.Pair pair : of) {
-                for (Deduplication.Place place : List.of(pair.dropped(), pair.kept())) {
-                    wanted.computeIfAbsent(place.unit(), unit -> new TreeSet<>())
-                            .add(place.document());
+        for (List<Deduplication.Pair> group : pairs) {
+            for (Deduplication.Pair pair : group) {
+                for (Deduplication.Place location : List.of(pair.dropped(), pair.kept())) {
+                    wanted.computeIfAbsent(location.unit(), unit -> new TreeSet<>())
+                            .add(location.document());
                 }
             }
         }
-        Map<Deduplication.Place, DuplicatePair.Side> shown = new HashMap<>();
+        Map<Deduplication.Place, DuplicatePair.Side> excerpts = new HashMap<>();
         for (Map.Entry<Unit, Set<Long>> unit : wanted.entrySet()) {
-            show(unit.getKey(), unit.getValue(), shown);
+            readExcerpts(unit.getKey(), unit.getValue(), excerpts);
         }
-        return shown;
+        return excerpts;
     }
 
-    private void show(Unit unit, Set<Long> documents, Map<Deduplication.Place, DuplicatePair.Side> shown)
+    private void readExcerpts(Unit unit, Set<Long> documents, Map<Deduplication.Place, DuplicatePair.Side> excerpts)
             throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(
                         folder.part(unit.number(), UnitFolder.Part.DOCUMENTS), StandardCharsets.UTF_8);
@@ -98,7 +98,7 @@ final class SetEvidence {
                 String text = LineJson.read(lines.readLine()).path("text").asText();
                 line++;
                 long index = starts.of(unit) + signatures.nextIndex();
-                shown.put(
+                excerpts.put(
                         new Deduplication.Place(unit, document),
                         DuplicatePair.Side.of(plan.set(unit).name(), unit.file().source(), index, text));
             }

@@ -45,7 +45,7 @@ public final class SizeWarnings {
         for (int set = 0; set < texts.length; set++) {
             for (Deduplicator deduplicator : spec.sets().get(set).recipe().deduplicators()) {
                 search += texts[set]
-                        * (deduplicator.likeness() instanceof Likeness.Verified ? VERIFIED_SEARCH : OTHER_SEARCH);
+                        * (deduplicator.similarity() instanceof Likeness.Verified ? VERIFIED_SEARCH : OTHER_SEARCH);
             }
         }
         double parts = Math.min(Publication.MAX_WRITERS, texts.length)

@@ -27,11 +27,11 @@ record StateFile<T>(UnitFolder folder, String name, Class<T> type) {
     }
 
     void write(T value, UnitStore store) throws IOException {
-        Path aside = folder.folder().resolve(name + ".aside");
-        try (OutputStream out = store.create(aside)) {
+        Path tempFile = folder.folder().resolve(name + ".aside");
+        try (OutputStream out = store.create(tempFile)) {
             out.write(JSON.writeValueAsBytes(value));
         }
-        store.publish(aside, folder.folder().resolve(name));
+        store.publish(tempFile, folder.folder().resolve(name));
     }
 
     /** The failure for state from which the job cannot resume. */

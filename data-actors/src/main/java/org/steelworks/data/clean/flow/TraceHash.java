@@ -13,8 +13,8 @@ record TraceHash(long unit) {
     private static final long STEP = 0x9E3779B97F4A7C15L;
 
     static TraceHash of(PreparePlan plan, Unit unit) {
-        String place = plan.set(unit).name() + '\0' + unit.file().source() + '\0' + unit.start();
-        return new TraceHash(Digest128.of(ByteBuffer.wrap(place.getBytes(StandardCharsets.UTF_8)))
+        String key = plan.set(unit).name() + '\0' + unit.file().source() + '\0' + unit.start();
+        return new TraceHash(Digest128.of(ByteBuffer.wrap(key.getBytes(StandardCharsets.UTF_8)))
                 .high());
     }
 

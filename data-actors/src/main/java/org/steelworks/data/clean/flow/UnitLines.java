@@ -35,43 +35,43 @@ final class UnitLines {
 
     /** @param duplicateBytes counts the text that is left out, by the name of the deduplicator */
     void documents(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
-        if (duplicates.any(unit)) {
-            copyWithout(unit, out, duplicateBytes);
+        if (duplicates.mayHaveDuplicates(unit)) {
+            copyWithoutDuplicates(unit, out, duplicateBytes);
         } else {
             Files.copy(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS), out);
         }
     }
 
     /** Copies the lines of the kept documents. Consecutive ones are copied in a single write. */
-    private void copyWithout(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
+    private void copyWithoutDuplicates(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
         byte[] bytes = new byte[COPY_BYTES];
         try (InputStream in = Files.newInputStream(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS))) {
             long document = 0;
             boolean lineBegins = true;
-            boolean stays = false;
+            boolean keep = false;
             long lineBytes = 0;
             for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
                 int from = 0;
                 for (int i = 0; i < read; i++) {
                     if (lineBegins) {
-                        boolean next = duplicates.number(unit, document++) == 0;
-                        if (stays && !next) {
+                        boolean next = duplicates.deduplicatorNumber(unit, document++) == 0;
+                        if (keep && !next) {
                             out.write(bytes, from, i - from);
                         }
-                        from = stays && next ? from : i;
-                        stays = next;
+                        from = keep && next ? from : i;
+                        keep = next;
                     }
                     lineBegins = bytes[i] == '\n';
-                    if (!stays) {
+                    if (!keep) {
                         lineBytes++;
                         if (lineBegins) {
-                            String by = duplicates.droppedBy(unit, document - 1);
-                            duplicateBytes.merge(by, lineBytes - DocumentText.FRAME_BYTES, Long::sum);
+                            String deduplicator = duplicates.droppedBy(unit, document - 1);
+                            duplicateBytes.merge(deduplicator, lineBytes - DocumentText.FRAME_BYTES, Long::sum);
                             lineBytes = 0;
                         }
                     }
                 }
-                if (stays) {
+                if (keep) {
                     out.write(bytes, from, read - from);
                 }
             }
@@ -82,14 +82,14 @@ final class UnitLines {
     void quarantine(OutputStream out) throws IOException {
         UnitStarts starts = UnitStarts.of(plan, tallies, UnitTally::lines);
         for (Unit unit : plan.units()) {
-            long before = starts.of(unit);
-            if (before == 0) {
+            long offset = starts.of(unit);
+            if (offset == 0) {
                 Files.copy(folder.part(unit.number(), UnitFolder.Part.QUARANTINE), out);
                 continue;
             }
             try (BufferedReader lines = reader(unit, UnitFolder.Part.QUARANTINE)) {
                 for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                    write(moved(LineJson.read(line), Quarantine.LINE, before), out);
+                    write(shifted(LineJson.read(line), Quarantine.LINE, offset), out);
                 }
             }
         }
@@ -101,7 +101,7 @@ final class UnitLines {
         boolean all = plan.spec().tracesAll();
         TraceSample sample = all ? null : sample();
         for (Unit unit : plan.units()) {
-            if (all && starts.of(unit) == 0 && !duplicates.any(unit)) {
+            if (all && starts.of(unit) == 0 && !duplicates.mayHaveDuplicates(unit)) {
                 Files.copy(folder.part(unit.number(), UnitFolder.Part.TRACE), out);
             } else {
                 traces(unit, starts.of(unit), sample, out);
@@ -116,24 +116,24 @@ final class UnitLines {
             TraceHash hash = TraceHash.of(plan, unit);
             try (BufferedReader lines = reader(unit, UnitFolder.Part.TRACE)) {
                 for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                    sample.take(hash.of(index(LineJson.read(line))));
+                    sample.offer(hash.of(index(LineJson.read(line))));
                 }
             }
         }
         return sample;
     }
 
-    private void traces(Unit unit, long before, TraceSample sample, OutputStream out) throws IOException {
+    private void traces(Unit unit, long offset, TraceSample sample, OutputStream out) throws IOException {
         TraceHash hash = TraceHash.of(plan, unit);
         try (BufferedReader lines = reader(unit, UnitFolder.Part.TRACE);
-                DuplicateTraces dropped = duplicates.any(unit) ? new DuplicateTraces(unit) : null) {
+                DuplicateTraces dropped = duplicates.mayHaveDuplicates(unit) ? new DuplicateTraces(unit) : null) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 ObjectNode trace = LineJson.read(line);
-                if (sample == null || sample.mayTake(hash.of(index(trace)))) {
+                if (sample == null || sample.isCandidate(hash.of(index(trace)))) {
                     if (dropped != null) {
                         dropped.apply(trace);
                     }
-                    write(moved(trace, BatchCleaner.INDEX, before), out);
+                    write(shifted(trace, BatchCleaner.INDEX, offset), out);
                 }
             }
         }
@@ -143,8 +143,8 @@ final class UnitLines {
         return trace.get(BatchCleaner.INDEX).longValue();
     }
 
-    private static String moved(ObjectNode line, String key, long by) {
-        line.put(key, line.get(key).longValue() + by);
+    private static String shifted(ObjectNode line, String key, long offset) {
+        line.put(key, line.get(key).longValue() + offset);
         return line.toString();
     }
 
@@ -176,9 +176,9 @@ final class UnitLines {
                 index = kept.nextIndex();
                 document++;
             }
-            String by = duplicates.droppedBy(unit, document);
-            if (by != null) {
-                BatchCleaner.drop(trace, by);
+            String deduplicator = duplicates.droppedBy(unit, document);
+            if (deduplicator != null) {
+                BatchCleaner.drop(trace, deduplicator);
             }
         }
 

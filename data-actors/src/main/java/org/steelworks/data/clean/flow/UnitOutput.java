@@ -73,7 +73,7 @@ final class UnitOutput {
         UnitOutput output = new UnitOutput(folder, store, unit, attempt, recipe, sample, parts);
         try {
             for (int i = 0; i < parts.length; i++) {
-                output.streams[i] = store.create(folder.aside(unit, parts[i], attempt));
+                output.streams[i] = store.create(folder.tempFile(unit, parts[i], attempt));
             }
             return output;
         } catch (IOException e) {
@@ -100,7 +100,7 @@ final class UnitOutput {
     private String traced(List<CleanedBatch.TraceLine> lines) {
         StringBuilder traced = new StringBuilder();
         for (CleanedBatch.TraceLine line : lines) {
-            if (sample.take(line.hash())) {
+            if (sample.offer(line.hash())) {
                 traced.append(line.line());
             }
         }
@@ -120,7 +120,7 @@ final class UnitOutput {
         }
         close();
         for (UnitFolder.Part part : parts) {
-            store.publish(folder.aside(unit, part, attempt), folder.part(unit, part));
+            store.publish(folder.tempFile(unit, part, attempt), folder.part(unit, part));
         }
         return tally;
     }
@@ -129,7 +129,7 @@ final class UnitOutput {
     void discard() throws IOException {
         close();
         for (UnitFolder.Part part : parts) {
-            Files.deleteIfExists(folder.aside(unit, part, attempt));
+            Files.deleteIfExists(folder.tempFile(unit, part, attempt));
         }
     }
 

@@ -31,7 +31,7 @@ final class UnitReader implements Closeable {
         this.bytesRead = open.bytesRead();
     }
 
-    static UnitReader open(PrepareSpec spec, Unit unit, TextField field, int longestDocument) throws IOException {
+    static UnitReader open(PrepareSpec spec, Unit unit, TextField field, int maxDocumentChars) throws IOException {
         InputFile file = unit.file();
         long modifiedMs = Files.getLastModifiedTime(file.path()).toMillis();
         if (Files.size(file.path()) != file.bytes() || modifiedMs != file.modifiedMs()) {
@@ -39,8 +39,8 @@ final class UnitReader implements Closeable {
                     + Files.size(file.path()) + " bytes; do not modify inputs during the job, and start it again");
         }
         Reading reading = new Reading(unit.start(), unit.end(), spec.longestLine(), spec.rules())
-                .in(file.encoding())
-                .upTo(longestDocument);
+                .withEncoding(file.encoding())
+                .withMaxChars(maxDocumentChars);
         return new UnitReader(OpenRecords.open(
                 file.path(), file.source(), file.container(), file.format().columns(field), reading));
     }

@@ -35,11 +35,11 @@ public final class CleanHtmlMapper implements Mapper {
         if (careful) {
             return MarkupStrip.strip(text);
         }
-        String listed = text.replace("<li>", ITEM)
+        String withListMarkers = text.replace("<li>", ITEM)
                 .replace("</li>", "")
                 .replace("<ol>", ITEM)
                 .replace("</ol>", "");
-        String shown = HtmlText.body(listed);
-        return shown.equals(text) ? text : shown;
+        String extracted = HtmlText.body(withListMarkers);
+        return extracted.equals(text) ? text : extracted;
     }
 }

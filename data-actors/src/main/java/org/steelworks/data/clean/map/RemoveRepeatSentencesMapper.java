@@ -17,27 +17,27 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
 
     private final boolean lowercase;
     private final boolean ignoreSpecialCharacters;
-    private final long shortest;
+    private final long minLength;
     private final boolean careful;
     private final boolean completeOnly;
 
     /** Creates a mapper that matches Data-Juicer. */
-    public RemoveRepeatSentencesMapper(boolean lowercase, boolean ignoreSpecialCharacters, long shortest) {
-        this(lowercase, ignoreSpecialCharacters, shortest, false, false);
+    public RemoveRepeatSentencesMapper(boolean lowercase, boolean ignoreSpecialCharacters, long minLength) {
+        this(lowercase, ignoreSpecialCharacters, minLength, false, false);
     }
 
     /**
      * @param lowercase whether to ignore case
      * @param ignoreSpecialCharacters whether to consider only ASCII letters and digits, U+4E00 to U+9FA5, space, tab
      *     and line feed. In careful mode, this affects only the length.
-     * @param shortest sentences with fewer code points than this, excluding ignored ones, are always kept
+     * @param minLength sentences with fewer code points than this, excluding ignored ones, are always kept
      * @param completeOnly whether to always keep text without final punctuation, such as a command or a heading
      */
     public RemoveRepeatSentencesMapper(
-            boolean lowercase, boolean ignoreSpecialCharacters, long shortest, boolean careful, boolean completeOnly) {
+            boolean lowercase, boolean ignoreSpecialCharacters, long minLength, boolean careful, boolean completeOnly) {
         this.lowercase = lowercase;
         this.ignoreSpecialCharacters = ignoreSpecialCharacters;
-        this.shortest = shortest;
+        this.minLength = minLength;
         this.careful = careful;
         this.completeOnly = completeOnly;
     }
@@ -69,7 +69,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
             seen = new Numbering(text.length);
         }
 
-        String run(String given) {
+        String run(String input) {
             int start = 0;
             for (int i = 0; i <= text.length; i++) {
                 if (i == text.length || text[i] == '\n') {
@@ -84,7 +84,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
                     start = i + 1;
                 }
             }
-            return length == text.length ? given : new String(out, 0, length);
+            return length == text.length ? input : new String(out, 0, length);
         }
 
         @Override
@@ -115,8 +115,8 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
                 end = sentence.length;
                 key = end > key.length ? new char[end] : key;
             }
-            int count = compared(sentence, start, end);
-            if (Character.codePointCount(key, 0, count) < shortest) {
+            int count = fillKey(sentence, start, end);
+            if (Character.codePointCount(key, 0, count) < minLength) {
                 return true;
             }
             int before = seen.size();
@@ -124,7 +124,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
         }
 
         /** Fills the key and returns its length. */
-        private int compared(char[] characters, int from, int to) {
+        private int fillKey(char[] characters, int from, int to) {
             if (!ignoreSpecialCharacters) {
                 System.arraycopy(characters, from, key, 0, to - from);
                 return to - from;
@@ -132,7 +132,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
             int count = 0;
             for (int i = from; i < to; i++) {
                 char c = characters[i];
-                if (counts(c)) {
+                if (isSignificant(c)) {
                     key[count++] = c;
                 }
             }
@@ -140,7 +140,7 @@ public final class RemoveRepeatSentencesMapper implements Mapper {
         }
     }
 
-    private static boolean counts(char c) {
+    private static boolean isSignificant(char c) {
         if (c >= 0x80) {
             return c >= '\u4E00' && c <= '\u9FA5';
         }

@@ -41,7 +41,7 @@ public final class WhitespaceNormalizationMapper implements Mapper {
         text.getChars(start, end, out, 0);
         boolean changed = out.length < text.length();
         for (int i = 0; i < out.length; i++) {
-            if (becomesSpace(out[i]) && !(careful && hasNoWidth(out[i]))) {
+            if (becomesSpace(out[i]) && !(careful && isZeroWidth(out[i]))) {
                 out[i] = ' ';
                 changed = true;
             }
@@ -49,7 +49,7 @@ public final class WhitespaceNormalizationMapper implements Mapper {
         return changed ? new String(out) : text;
     }
 
-    private static boolean hasNoWidth(char c) {
+    private static boolean isZeroWidth(char c) {
         return (c >= 0x200B && c <= 0x200D) || c == 0x2060;
     }
 

@@ -27,28 +27,28 @@ final class Arguments {
             Consumer<Path> models) {
         this.folders = folders;
         this.models = models;
-        parameters.forEach(p -> values.put(p.name(), given.getOrDefault(p.name(), p.fallback())));
+        parameters.forEach(p -> values.put(p.name(), given.getOrDefault(p.name(), p.defaultValue())));
     }
 
-    long whole(String name) {
+    long getLong(String name) {
         return (Long) values.get(name);
     }
 
-    double number(String name) {
+    double getDouble(String name) {
         return ((Number) values.get(name)).doubleValue();
     }
 
     /**
      * Returns the model file named by a parameter or, if it is unset, searches for one of {@code names}.
      *
-     * @param what describes the file in error messages
+     * @param description describes the file in error messages
      */
-    Path model(String what, String parameter, String... names) {
+    Path model(String description, String parameter, String... names) {
         if (!parameter.endsWith(MODEL_SUFFIX)) {
             throw new IllegalStateException(
                     "the parameter " + parameter + " names a file and must end in " + MODEL_SUFFIX);
         }
-        Path file = folders.find(what, parameter, textOrNothing(parameter), names);
+        Path file = folders.find(description, parameter, getStringOrEmpty(parameter), names);
         models.accept(file);
         return file;
     }
@@ -57,12 +57,12 @@ final class Arguments {
         return (String) values.get(name);
     }
 
-    boolean truth(String name) {
+    boolean getBoolean(String name) {
         return (Boolean) values.get(name);
     }
 
     /** Returns the string, or an empty string if the value is null. */
-    String textOrNothing(String name) {
+    String getStringOrEmpty(String name) {
         Object value = values.get(name);
         return value == null ? "" : (String) value;
     }
@@ -83,13 +83,13 @@ final class Arguments {
         return value.equals("") ? List.of() : List.of((String) value);
     }
 
-    boolean isNothing(String name) {
+    boolean isNull(String name) {
         return values.get(name) == null;
     }
 
     /** Returns an integer value, which must fit in an int. */
-    int small(String name) {
-        long value = whole(name);
+    int getInt(String name) {
+        long value = getLong(name);
         if (value > Integer.MAX_VALUE || value < Integer.MIN_VALUE) {
             throw new IllegalArgumentException(name + " " + value + " is out of range");
         }

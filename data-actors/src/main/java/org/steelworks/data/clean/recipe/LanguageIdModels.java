@@ -9,7 +9,7 @@ import org.steelworks.text.fasttext.LabelModel;
 
 /** Creates the language filter, which needs a user-supplied fastText model. */
 final class LanguageIdModels {
-    private static final int NAMED = 12;
+    private static final int MAX_LISTED_LABELS = 12;
 
     private LanguageIdModels() {}
 
@@ -41,7 +41,7 @@ final class LanguageIdModels {
                         .map(found -> new Language(found.label(), found.probability()))
                         .orElse(new Language("", 0)),
                 wanted,
-                arguments.number("min_score"));
+                arguments.getDouble("min_score"));
     }
 
     private static void checkKnown(String language, List<String> known, Path file) {
@@ -49,8 +49,8 @@ final class LanguageIdModels {
             throw new IllegalArgumentException("lang \"" + language + "\" is not a label of " + file
                     + ", so nothing would be kept by it; nearest is \"" + NearestName.atAnyDistance(language, known)
                     + "\", it has " + known.size() + ": "
-                    + String.join(", ", known.subList(0, Math.min(NAMED, known.size())))
-                    + (known.size() > NAMED ? ", ..." : ""));
+                    + String.join(", ", known.subList(0, Math.min(MAX_LISTED_LABELS, known.size())))
+                    + (known.size() > MAX_LISTED_LABELS ? ", ..." : ""));
         }
     }
 }

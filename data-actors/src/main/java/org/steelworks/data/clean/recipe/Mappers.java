@@ -41,14 +41,14 @@ final class Mappers {
                         List.of(
                                 careful(
                                         "Whether a < that does not start an HTML tag is kept, and block elements start a new line.")),
-                        a -> new CleanHtmlMapper(a.truth(CAREFUL))),
+                        a -> new CleanHtmlMapper(a.getBoolean(CAREFUL))),
                 new OperatorEntry(
                         CleanLinksMapper.NAME,
                         List.of(
                                 replacement,
                                 careful(
                                         "Whether only web addresses are links, not key:value or the Chinese text that follows.")),
-                        a -> new CleanLinksMapper(replacement(a), a.truth(CAREFUL))),
+                        a -> new CleanLinksMapper(replacement(a), a.getBoolean(CAREFUL))),
                 new OperatorEntry(
                         FixUnicodeMapper.NAME,
                         List.of(
@@ -61,33 +61,33 @@ final class Mappers {
                 new OperatorEntry(
                         WhitespaceNormalizationMapper.NAME,
                         List.of(careful("Whether zero-width characters, which join emoji and letters, are kept.")),
-                        a -> new WhitespaceNormalizationMapper(a.truth(CAREFUL))),
+                        a -> new WhitespaceNormalizationMapper(a.getBoolean(CAREFUL))),
                 new OperatorEntry(
                         CleanIpMapper.NAME,
                         List.of(replacement, careful("Whether section and version numbers are kept.")),
-                        a -> new CleanIpMapper(replacement(a), a.truth(CAREFUL))),
+                        a -> new CleanIpMapper(replacement(a), a.getBoolean(CAREFUL))),
                 new OperatorEntry(CleanCopyrightMapper.NAME, List.of(), a -> new CleanCopyrightMapper()),
                 new OperatorEntry(ExpandMacroMapper.NAME, List.of(), a -> new ExpandMacroMapper()),
                 new OperatorEntry(
                         RemoveRepeatSentencesMapper.NAME,
                         List.of(
-                                OperatorParameter.truth("lowercase", false, "Whether case is ignored."),
-                                OperatorParameter.truth(
+                                OperatorParameter.flag("lowercase", false, "Whether case is ignored."),
+                                OperatorParameter.flag(
                                         "ignore_special_character",
                                         true,
                                         "Whether only ASCII letters and digits, Chinese characters and blanks count."),
-                                OperatorParameter.whole(
+                                OperatorParameter.integer(
                                         "min_repeat_sentence_length",
                                         2,
                                         "Sentences with fewer counted characters are always kept."),
                                 careful(
                                         "Whether 2.5 is one number, and sentences that differ in punctuation are both kept.")),
                         a -> new RemoveRepeatSentencesMapper(
-                                a.truth("lowercase"),
-                                a.truth("ignore_special_character"),
-                                a.whole("min_repeat_sentence_length"),
-                                a.truth(CAREFUL),
-                                a.truth(OperatorEntry.PROSE_ONLY))),
+                                a.getBoolean("lowercase"),
+                                a.getBoolean("ignore_special_character"),
+                                a.getLong("min_repeat_sentence_length"),
+                                a.getBoolean(CAREFUL),
+                                a.getBoolean(OperatorEntry.PROSE_ONLY))),
                 new OperatorEntry(
                         RemoveSpecificCharsMapper.NAME,
                         List.of(
@@ -95,15 +95,15 @@ final class Mappers {
                                         "chars_to_remove",
                                         "\u25C6\u25CF\u25A0\u25BA\u25BC\u25B2\u25B4\u2206\u25BB\u25B7\u2756\u2661\u25A1",
                                         "Characters to remove."),
-                                OperatorParameter.truth(
+                                OperatorParameter.flag(
                                         "keep_pipe",
                                         false,
                                         "Whether the ASCII pipe stays, which Data-Juicer deletes along with two or more characters.")),
-                        a -> new RemoveSpecificCharsMapper(a.texts("chars_to_remove"), a.truth("keep_pipe"))));
+                        a -> new RemoveSpecificCharsMapper(a.texts("chars_to_remove"), a.getBoolean("keep_pipe"))));
     }
 
     private static OperatorParameter careful(String meaning) {
-        return OperatorParameter.truth(CAREFUL, false, meaning);
+        return OperatorParameter.flag(CAREFUL, false, meaning);
     }
 
     private static Operator chineseConvert(Arguments arguments) {
@@ -119,7 +119,7 @@ final class Mappers {
         String form = arguments.text("normalization");
         for (UnicodeRepair.Form known : UnicodeRepair.Form.values()) {
             if (known.name().equals(form.toUpperCase(Locale.ROOT))) {
-                return new FixUnicodeMapper(known, arguments.truth(CAREFUL));
+                return new FixUnicodeMapper(known, arguments.getBoolean(CAREFUL));
             }
         }
         throw new IllegalArgumentException(

@@ -15,7 +15,7 @@ import org.steelworks.text.piece.SentencePieces;
  */
 final class ModelFiles {
     private static final Pattern LANGUAGE = Pattern.compile("[\\w-]+");
-    private static final long LONGEST_PIECES = 256L << 20;
+    private static final long MAX_SENTENCEPIECE_BYTES = 256L << 20;
 
     private ModelFiles() {}
 
@@ -32,9 +32,9 @@ final class ModelFiles {
     static SentencePieces pieces(Path file) {
         try {
             // The file is read into memory. Published models are about a megabyte.
-            if (Files.size(file) > LONGEST_PIECES) {
+            if (Files.size(file) > MAX_SENTENCEPIECE_BYTES) {
                 throw new IllegalArgumentException(file + ": not a SentencePiece model: it has " + Files.size(file)
-                        + " bytes, and at most " + LONGEST_PIECES + " are supported");
+                        + " bytes, and at most " + MAX_SENTENCEPIECE_BYTES + " are supported");
             }
             return SentencePieces.of(Files.readAllBytes(file));
         } catch (InvalidPieceModel e) {
@@ -46,7 +46,7 @@ final class ModelFiles {
 
     static LanguageModel ngrams(Path file) {
         try {
-            return LanguageModel.open(file, freeMemory());
+            return LanguageModel.open(file, modelMemoryBudget());
         } catch (IOException e) {
             throw unreadable(file, e);
         }
@@ -54,16 +54,16 @@ final class ModelFiles {
 
     static LabelModel labels(Path file) {
         try {
-            return LabelModel.open(file, freeMemory());
+            return LabelModel.open(file, modelMemoryBudget());
         } catch (IOException e) {
             throw unreadable(file, e);
         }
     }
 
     /** The heap budget of a model: half of the free heap. The rest is for documents. */
-    private static long freeMemory() {
-        Runtime machine = Runtime.getRuntime();
-        return (machine.maxMemory() - machine.totalMemory() + machine.freeMemory()) / 2;
+    private static long modelMemoryBudget() {
+        Runtime runtime = Runtime.getRuntime();
+        return (runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory()) / 2;
     }
 
     private static IllegalArgumentException unreadable(Path file, IOException e) {

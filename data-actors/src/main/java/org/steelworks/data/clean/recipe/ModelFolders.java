@@ -18,12 +18,12 @@ import java.util.Map;
  * </ol>
  */
 final class ModelFolders {
-    private final Path recipe;
+    private final Path recipeFolder;
     private final List<Path> folders = new ArrayList<>();
 
-    ModelFolders(Path recipe, Map<String, String> environment) {
-        this.recipe = recipe;
-        folders.add(recipe.resolve("models"));
+    ModelFolders(Path recipeFolder, Map<String, String> environment) {
+        this.recipeFolder = recipeFolder;
+        folders.add(recipeFolder.resolve("models"));
         for (String external :
                 environment.getOrDefault("DATA_JUICER_EXTERNAL_MODELS_HOME", "").split(File.pathSeparator)) {
             if (!external.isBlank()) {
@@ -32,39 +32,39 @@ final class ModelFolders {
         }
         String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
         String cacheHome = environment.getOrDefault("CACHE_HOME", "~/.cache");
-        String ownHome = environment.getOrDefault("DATA_JUICER_CACHE_HOME", cacheHome + "/data_juicer");
-        String models = environment.getOrDefault("DATA_JUICER_MODELS_CACHE", ownHome + "/models");
+        String dataJuicerHome = environment.getOrDefault("DATA_JUICER_CACHE_HOME", cacheHome + "/data_juicer");
+        String models = environment.getOrDefault("DATA_JUICER_MODELS_CACHE", dataJuicerHome + "/models");
         folders.add(Path.of(models.startsWith("~/") ? home + models.substring(1) : models));
     }
 
     /**
      * Finds a model file.
      *
-     * @param what describes the file in error messages
+     * @param description describes the file in error messages
      * @param parameter the recipe parameter that can name the file
-     * @param given that parameter's value, relative to the recipe's folder, or empty if unset
+     * @param explicitPath that parameter's value, relative to the recipe's folder, or empty if unset
      * @param names the default file names, in order of preference
      * @throws IllegalArgumentException if no file is found. The message lists the paths searched.
      */
-    Path find(String what, String parameter, String given, String... names) {
-        List<Path> places = new ArrayList<>();
-        if (!given.isEmpty()) {
-            places.add(recipe.resolve(given).normalize());
+    Path find(String description, String parameter, String explicitPath, String... names) {
+        List<Path> candidates = new ArrayList<>();
+        if (!explicitPath.isEmpty()) {
+            candidates.add(recipeFolder.resolve(explicitPath).normalize());
         } else {
             for (Path folder : folders) {
                 for (String name : names) {
-                    places.add(folder.resolve(name));
+                    candidates.add(folder.resolve(name));
                 }
             }
         }
-        for (Path place : places) {
-            if (Files.isRegularFile(place)) {
-                return place;
+        for (Path candidate : candidates) {
+            if (Files.isRegularFile(candidate)) {
+                return candidate;
             }
         }
-        StringBuilder message = new StringBuilder("needs ").append(what).append(", and there is no file ");
-        for (int i = 0; i < places.size(); i++) {
-            message.append(i == 0 ? "" : i + 1 == places.size() ? " or " : ", ").append(places.get(i));
+        StringBuilder message = new StringBuilder("needs ").append(description).append(", and there is no file ");
+        for (int i = 0; i < candidates.size(); i++) {
+            message.append(i == 0 ? "" : i + 1 == candidates.size() ? " or " : ", ").append(candidates.get(i));
         }
         throw new IllegalArgumentException(message.append("; put it there, or name it with ")
                 .append(parameter)

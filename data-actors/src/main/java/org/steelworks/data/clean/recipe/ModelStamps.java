@@ -12,7 +12,7 @@ final class ModelStamps {
     private final Map<Path, ReadModel.Stamp> stamps = new LinkedHashMap<>();
 
     /** @throws IllegalArgumentException if the file's metadata cannot be read */
-    void take(Path model) {
+    void add(Path model) {
         try {
             if (!stamps.containsKey(model)) {
                 stamps.put(model, ReadModel.Stamp.of(model));

@@ -18,12 +18,12 @@ public final class OperatorEntry {
 
     private final String name;
     private final List<OperatorParameter> parameters;
-    private final Function<Arguments, Operator> maker;
+    private final Function<Arguments, Operator> factory;
 
-    OperatorEntry(String name, List<OperatorParameter> parameters, Function<Arguments, Operator> maker) {
+    OperatorEntry(String name, List<OperatorParameter> parameters, Function<Arguments, Operator> factory) {
         this.name = name;
         this.parameters = List.copyOf(parameters);
-        this.maker = maker;
+        this.factory = factory;
     }
 
     public String name() {
@@ -37,10 +37,10 @@ public final class OperatorEntry {
     /** The same entry with the parameter {@code prose_only}, which spares code, formulas and tables. */
     OperatorEntry withProseOnly() {
         List<OperatorParameter> more = new ArrayList<>(parameters);
-        more.add(OperatorParameter.truth(PROSE_ONLY, false, "Whether code, formulas and tables are left out."));
+        more.add(OperatorParameter.flag(PROSE_ONLY, false, "Whether code, formulas and tables are left out."));
         return new OperatorEntry(name, more, arguments -> {
-            Operator operator = maker.apply(arguments);
-            if (!arguments.truth(PROSE_ONLY)) {
+            Operator operator = factory.apply(arguments);
+            if (!arguments.getBoolean(PROSE_ONLY)) {
                 return operator;
             }
             return operator instanceof Mapper mapper
@@ -56,7 +56,7 @@ public final class OperatorEntry {
      * @param models receives every model file that the operator uses
      * @throws IllegalArgumentException if a value is not supported
      */
-    Operator create(Map<String, Object> given, Path folder, Consumer<Path> models) {
-        return maker.apply(new Arguments(parameters, given, new ModelFolders(folder, System.getenv()), models));
+    Operator create(Map<String, Object> values, Path folder, Consumer<Path> models) {
+        return factory.apply(new Arguments(parameters, values, new ModelFolders(folder, System.getenv()), models));
     }
 }

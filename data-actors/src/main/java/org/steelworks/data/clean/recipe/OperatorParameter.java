@@ -5,35 +5,35 @@ package org.steelworks.data.clean.recipe;
  *
  * @param name the name in Data-Juicer
  * @param kind the type of its values
- * @param fallback the default: a Long, Double, Boolean, String or null, depending on {@code kind}
- * @param meaning a one-sentence description with unit and bounds
+ * @param defaultValue the default: a Long, Double, Boolean, String or null, depending on {@code kind}
+ * @param description a one-sentence description with unit and bounds
  */
-public record OperatorParameter(String name, ValueKind kind, Object fallback, String meaning) {
-    static OperatorParameter whole(String name, long fallback, String meaning) {
-        return new OperatorParameter(name, ValueKind.WHOLE, fallback, meaning);
+public record OperatorParameter(String name, ValueKind kind, Object defaultValue, String description) {
+    static OperatorParameter integer(String name, long defaultValue, String description) {
+        return new OperatorParameter(name, ValueKind.WHOLE, defaultValue, description);
     }
 
-    static OperatorParameter wholeOrNothing(String name, String meaning) {
-        return new OperatorParameter(name, ValueKind.WHOLE_OR_NOTHING, null, meaning);
+    static OperatorParameter nullableInteger(String name, String description) {
+        return new OperatorParameter(name, ValueKind.WHOLE_OR_NOTHING, null, description);
     }
 
-    static OperatorParameter number(String name, double fallback, String meaning) {
-        return new OperatorParameter(name, ValueKind.NUMBER, fallback, meaning);
+    static OperatorParameter number(String name, double defaultValue, String description) {
+        return new OperatorParameter(name, ValueKind.NUMBER, defaultValue, description);
     }
 
-    static OperatorParameter truth(String name, boolean fallback, String meaning) {
-        return new OperatorParameter(name, ValueKind.BOOLEAN, fallback, meaning);
+    static OperatorParameter flag(String name, boolean defaultValue, String description) {
+        return new OperatorParameter(name, ValueKind.BOOLEAN, defaultValue, description);
     }
 
-    static OperatorParameter texts(String name, String fallback, String meaning) {
-        return new OperatorParameter(name, ValueKind.TEXTS, fallback, meaning);
+    static OperatorParameter texts(String name, String defaultValue, String description) {
+        return new OperatorParameter(name, ValueKind.TEXTS, defaultValue, description);
     }
 
-    static OperatorParameter textOrNothing(String name, String meaning) {
-        return new OperatorParameter(name, ValueKind.TEXT_OR_NOTHING, null, meaning);
+    static OperatorParameter nullableText(String name, String description) {
+        return new OperatorParameter(name, ValueKind.TEXT_OR_NOTHING, null, description);
     }
 
-    static OperatorParameter text(String name, String fallback, String meaning) {
-        return new OperatorParameter(name, ValueKind.TEXT, fallback, meaning);
+    static OperatorParameter text(String name, String defaultValue, String description) {
+        return new OperatorParameter(name, ValueKind.TEXT, defaultValue, description);
     }
 }

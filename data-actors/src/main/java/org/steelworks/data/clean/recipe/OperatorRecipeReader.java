@@ -136,7 +136,7 @@ public final class OperatorRecipeReader {
         YamlValue root = parse(file, yaml);
         if (!(root instanceof YamlValue.Fields)) {
             throw new OperatorRecipeException(
-                    file, root.line(), "expected keys such as \"process:\", found " + described(root));
+                    file, root.line(), "expected keys such as \"process:\", found " + describe(root));
         }
         List<String> unused = new ArrayList<>();
         for (Entry entry : entries(root)) {
@@ -212,13 +212,13 @@ public final class OperatorRecipeReader {
     }
 
     /** Names the type of a string, because {@code "5"} and {@code 5} differ here. */
-    private static String described(YamlValue node) {
+    private static String describe(YamlValue node) {
         if (node instanceof YamlValue.Scalar scalar) {
             return scalar.value() instanceof String text
                     ? "text \"" + text + "\""
                     : scalar.text() == null ? "nothing" : scalar.text();
         }
-        return node.described();
+        return node.describe();
     }
 
     private static String recipeName(String file) {
@@ -253,7 +253,7 @@ public final class OperatorRecipeReader {
     private List<Operator> operators(String file, YamlValue process, ModelStamps models) {
         if (!(process instanceof YamlValue.Items list)) {
             throw new OperatorRecipeException(
-                    file, process.line(), "process must be a list of operators, found " + described(process));
+                    file, process.line(), "process must be a list of operators, found " + describe(process));
         }
         if (list.values().isEmpty()) {
             throw new OperatorRecipeException(file, list.line(), "process lists no operator; name at least one");
@@ -269,7 +269,7 @@ public final class OperatorRecipeReader {
         if (!(item instanceof YamlValue.Fields mapping) || mapping.fields().size() != 1) {
             String found = item instanceof YamlValue.Fields several
                     ? several.fields().size() + " keys; indent parameters deeper than the operator"
-                    : described(item);
+                    : describe(item);
             throw new OperatorRecipeException(
                     file, item.line(), "expected one operator such as \"- clean_email_mapper:\", found " + found);
         }
@@ -277,7 +277,7 @@ public final class OperatorRecipeReader {
         OperatorEntry known =
                 registry.find(named.key()).orElseThrow(() -> unknown(file, named, "operator", registry.names()));
         try {
-            return known.create(arguments(file, known, named.value()), folder(file), models::take);
+            return known.create(arguments(file, known, named.value()), folder(file), models::add);
         } catch (IllegalArgumentException e) {
             throw new OperatorRecipeException(file, named.line(), named.key() + ": " + e.getMessage());
         }
@@ -295,7 +295,7 @@ public final class OperatorRecipeReader {
         }
         if (!(node instanceof YamlValue.Fields)) {
             throw new OperatorRecipeException(
-                    file, node.line(), operator.name() + " takes parameters as keys, found " + described(node));
+                    file, node.line(), operator.name() + " takes parameters as keys, found " + describe(node));
         }
         for (Entry entry : entries(node)) {
             OperatorParameter parameter = operator.parameters().stream()
@@ -327,7 +327,7 @@ public final class OperatorRecipeReader {
             throw new OperatorRecipeException(
                     file,
                     entry.line(),
-                    entry.key() + " must be " + kind.expected() + ", found " + described(entry.value()));
+                    entry.key() + " must be " + kind.expected() + ", found " + describe(entry.value()));
         }
     }
 

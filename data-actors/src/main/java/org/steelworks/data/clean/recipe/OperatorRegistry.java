@@ -68,7 +68,7 @@ public final class OperatorRegistry {
                 new OperatorEntry(
                         CharacterRepetitionFilter.NAME,
                         List.of(
-                                OperatorParameter.whole("rep_len", 10, "Length of an n-gram in characters, from 1."),
+                                OperatorParameter.integer("rep_len", 10, "Length of an n-gram in characters, from 1."),
                                 OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
                                 OperatorParameter.number("max_ratio", 0.5, "Maximum ratio.")),
                         OperatorRegistry::characterRepetition),
@@ -77,17 +77,17 @@ public final class OperatorRegistry {
                 new OperatorEntry(
                         TextLengthFilter.NAME,
                         List.of(
-                                OperatorParameter.whole("min_len", 10, "Minimum number of characters."),
-                                OperatorParameter.whole("max_len", Long.MAX_VALUE, "Maximum number of characters."),
-                                OperatorParameter.whole(
+                                OperatorParameter.integer("min_len", 10, "Minimum number of characters."),
+                                OperatorParameter.integer("max_len", Long.MAX_VALUE, "Maximum number of characters."),
+                                OperatorParameter.integer(
                                         "split_len",
                                         Long.MAX_VALUE,
                                         "Text files are split into documents below this length, or below max_len if that is smaller.")),
-                        a -> new TextLengthFilter(a.whole("min_len"), a.whole("max_len"), a.whole("split_len"))),
+                        a -> new TextLengthFilter(a.getLong("min_len"), a.getLong("max_len"), a.getLong("split_len"))),
                 new OperatorEntry(
                         AlphanumericFilter.NAME,
                         List.of(
-                                OperatorParameter.truth(
+                                OperatorParameter.flag(
                                         "tokenization",
                                         false,
                                         "Whether letters are counted per token of the Pythia tokenizer, else letters and numbers per character."),
@@ -97,56 +97,56 @@ public final class OperatorRegistry {
                 new OperatorEntry(
                         AverageLineLengthFilter.NAME,
                         lengths(),
-                        a -> new AverageLineLengthFilter(a.whole("min_len"), a.whole("max_len"))),
+                        a -> new AverageLineLengthFilter(a.getLong("min_len"), a.getLong("max_len"))),
                 new OperatorEntry(
                         MaximumLineLengthFilter.NAME,
                         lengths(),
-                        a -> new MaximumLineLengthFilter(a.whole("min_len"), a.whole("max_len"))),
+                        a -> new MaximumLineLengthFilter(a.getLong("min_len"), a.getLong("max_len"))),
                 new OperatorEntry(
                         SpecialCharactersFilter.NAME,
                         List.of(
                                 OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
                                 OperatorParameter.number("max_ratio", 0.25, "Maximum ratio.")),
-                        a -> new SpecialCharactersFilter(a.number("min_ratio"), a.number("max_ratio"))));
+                        a -> new SpecialCharactersFilter(a.getDouble("min_ratio"), a.getDouble("max_ratio"))));
     }
 
     private static List<OperatorEntry> deduplicators() {
         OperatorParameter tokens = OperatorParameter.text(
                 "tokenization", "space", "Tokenization: space, punctuation (between marks) or character.");
-        OperatorParameter lowercase = OperatorParameter.truth("lowercase", true, "Whether case is ignored.");
-        OperatorParameter ignored = OperatorParameter.textOrNothing(
+        OperatorParameter lowercase = OperatorParameter.flag("lowercase", true, "Whether case is ignored.");
+        OperatorParameter ignored = OperatorParameter.nullableText(
                 "ignore_pattern", "Regular expression for text to ignore; null for none.");
         return List.of(
                 new OperatorEntry(
                         ExactDeduplicator.NAME,
                         List.of(
-                                OperatorParameter.truth("lowercase", false, "Whether case is ignored."),
-                                OperatorParameter.truth(
+                                OperatorParameter.flag("lowercase", false, "Whether case is ignored."),
+                                OperatorParameter.flag(
                                         "ignore_non_character",
                                         false,
                                         "Whether whitespace, digits and ASCII punctuation are ignored.")),
-                        a -> new ExactDeduplicator(a.truth("lowercase"), a.truth("ignore_non_character"))),
+                        a -> new ExactDeduplicator(a.getBoolean("lowercase"), a.getBoolean("ignore_non_character"))),
                 new OperatorEntry(
                         SimHashDeduplicator.NAME,
                         List.of(
                                 tokens,
-                                OperatorParameter.whole("window_size", 6, "Tokens per shingle, at least 1."),
+                                OperatorParameter.integer("window_size", 6, "Tokens per shingle, at least 1."),
                                 lowercase,
                                 ignored,
-                                OperatorParameter.whole(
+                                OperatorParameter.integer(
                                         "num_blocks", 6, "Blocks of the hash in the search, above hamming_distance."),
-                                OperatorParameter.whole(
+                                OperatorParameter.integer(
                                         "hamming_distance", 4, "Maximum Hamming distance between near duplicates."),
-                                OperatorParameter.truth(
+                                OperatorParameter.flag(
                                         "last_shingle",
                                         false,
                                         "Whether the last shingle counts, as in Data-Juicer since April 2025.")),
                         a -> new SimHashDeduplicator(
                                 a.text("tokenization"),
-                                a.small("window_size"),
-                                a.truth("last_shingle"),
-                                new Comparison(a.truth("lowercase"), a.textOrNothing("ignore_pattern")),
-                                new Likeness.Near(a.small("num_blocks"), a.small("hamming_distance")))),
+                                a.getInt("window_size"),
+                                a.getBoolean("last_shingle"),
+                                new Comparison(a.getBoolean("lowercase"), a.getStringOrEmpty("ignore_pattern")),
+                                new Likeness.Near(a.getInt("num_blocks"), a.getInt("hamming_distance")))),
                 new OperatorEntry(
                         MinHashDeduplicator.NAME,
                         List.of(
@@ -155,21 +155,21 @@ public final class OperatorRegistry {
                                         "space",
                                         "Tokenization: space, punctuation, character, or sentencepiece for the pieces of "
                                                 + "tokenizer_model."),
-                                OperatorParameter.whole("window_size", 5, "Tokens per shingle, at least 1."),
+                                OperatorParameter.integer("window_size", 5, "Tokens per shingle, at least 1."),
                                 lowercase,
                                 ignored,
-                                OperatorParameter.whole(
+                                OperatorParameter.integer(
                                         "num_permutations", 256, "MinHash values per document, at least 1."),
                                 OperatorParameter.number(
                                         "jaccard_threshold",
                                         0.7,
                                         "Jaccard similarity that the LSH bands are chosen for, 0 to 1."),
-                                OperatorParameter.wholeOrNothing(
+                                OperatorParameter.nullableInteger(
                                         "num_bands", "Number of LSH bands; null: chosen for jaccard_threshold."),
-                                OperatorParameter.wholeOrNothing(
+                                OperatorParameter.nullableInteger(
                                         "num_rows_per_band",
                                         "Hash values per band; null: chosen for jaccard_threshold."),
-                                OperatorParameter.textOrNothing(
+                                OperatorParameter.nullableText(
                                         "tokenizer_model",
                                         "SentencePiece model for tokenization sentencepiece, relative to the recipe's folder.")),
                         OperatorRegistry::minHash),
@@ -177,55 +177,55 @@ public final class OperatorRegistry {
                         JaccardDeduplicator.NAME,
                         List.of(OperatorParameter.number(
                                 "jaccard_threshold", 0.75, "Least Jaccard similarity of a duplicate, 0.5 to 1.")),
-                        a -> new JaccardDeduplicator(a.number("jaccard_threshold"))));
+                        a -> new JaccardDeduplicator(a.getDouble("jaccard_threshold"))));
     }
 
     private static List<OperatorParameter> lengths() {
         return List.of(
-                OperatorParameter.whole("min_len", 10, "Minimum number of characters."),
-                OperatorParameter.whole("max_len", Long.MAX_VALUE, "Maximum number of characters."));
+                OperatorParameter.integer("min_len", 10, "Minimum number of characters."),
+                OperatorParameter.integer("max_len", Long.MAX_VALUE, "Maximum number of characters."));
     }
 
     private static Operator alphanumeric(Arguments arguments) {
-        double min = arguments.number("min_ratio");
-        double max = arguments.number("max_ratio");
-        return arguments.truth("tokenization")
+        double min = arguments.getDouble("min_ratio");
+        double max = arguments.getDouble("max_ratio");
+        return arguments.getBoolean("tokenization")
                 ? new AlphabeticTokenFilter(PythiaTokens::count, min, max)
                 : new AlphanumericFilter(min, max);
     }
 
     private static Operator minHash(Arguments arguments) {
-        int permutations = arguments.small("num_permutations");
+        int permutations = arguments.getInt("num_permutations");
         return new MinHashDeduplicator(
                 arguments.text("tokenization"),
                 pieces(arguments),
-                arguments.small("window_size"),
-                new Comparison(arguments.truth("lowercase"), arguments.textOrNothing("ignore_pattern")),
-                arguments.isNothing("num_bands") || arguments.isNothing("num_rows_per_band")
-                        ? MinHashBands.forThreshold(permutations, arguments.number("jaccard_threshold"))
+                arguments.getInt("window_size"),
+                new Comparison(arguments.getBoolean("lowercase"), arguments.getStringOrEmpty("ignore_pattern")),
+                arguments.isNull("num_bands") || arguments.isNull("num_rows_per_band")
+                        ? MinHashBands.forThreshold(permutations, arguments.getDouble("jaccard_threshold"))
                         : new MinHashBands(
-                                permutations, arguments.small("num_bands"), arguments.small("num_rows_per_band")));
+                                permutations, arguments.getInt("num_bands"), arguments.getInt("num_rows_per_band")));
     }
 
     private static WordSplit pieces(Arguments arguments) {
         boolean wanted = arguments.text("tokenization").equals(MinHashDeduplicator.PIECES);
-        if (wanted && arguments.textOrNothing("tokenizer_model").isEmpty()) {
+        if (wanted && arguments.getStringOrEmpty("tokenizer_model").isEmpty()) {
             throw new IllegalArgumentException(
                     "tokenization sentencepiece needs a SentencePiece model; name its file with tokenizer_model "
                             + "(relative to the recipe's folder)");
         }
-        return arguments.textOrNothing("tokenizer_model").isEmpty()
+        return arguments.getStringOrEmpty("tokenizer_model").isEmpty()
                 ? null
                 : ModelFiles.pieces(arguments.model("a SentencePiece model", "tokenizer_model"))::each;
     }
 
     private static Operator characterRepetition(Arguments arguments) {
-        long repLen = arguments.whole("rep_len");
+        long repLen = arguments.getLong("rep_len");
         if (repLen > Integer.MAX_VALUE) {
             throw new IllegalArgumentException("rep_len " + repLen + " is longer than any text");
         }
         return new CharacterRepetitionFilter(
-                (int) repLen, arguments.number("min_ratio"), arguments.number("max_ratio"));
+                (int) repLen, arguments.getDouble("min_ratio"), arguments.getDouble("max_ratio"));
     }
 
     public Optional<OperatorEntry> find(String name) {

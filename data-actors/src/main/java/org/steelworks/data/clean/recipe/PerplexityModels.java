@@ -32,7 +32,7 @@ final class PerplexityModels {
                 arguments.model("a KenLM model of language " + lang, "kenlm_model", lang + ".arpa.bin", lang + ".arpa");
         return new PerplexityFilter(
                 new TextPerplexity(pieces, ModelFiles.ngrams(model)),
-                arguments.number("min_ppl"),
-                arguments.number("max_ppl"));
+                arguments.getDouble("min_ppl"),
+                arguments.getDouble("max_ppl"));
     }
 }

@@ -17,10 +17,10 @@ final class PythiaTokens {
 
     /** Counts the tokens without adding special ones. An unpaired surrogate is treated as a question mark. */
     static int count(String text) {
-        return Loaded.TOKENIZER.encode(paired(text)).length;
+        return Loaded.TOKENIZER.encode(replaceUnpairedSurrogates(text)).length;
     }
 
-    private static String paired(String text) {
+    private static String replaceUnpairedSurrogates(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (Character.isSurrogate(text.charAt(i))) {
                 if (!Character.isSurrogatePair(text.charAt(i), i + 1 < text.length() ? text.charAt(i + 1) : ' ')) {

@@ -45,7 +45,7 @@ final class ReadModel implements ModelFile {
             return new Stamp(Files.readAttributes(path, "unix:size,lastModifiedTime,ctime,ino,dev"));
         }
 
-        private boolean isThatOf(Stamp other) {
+        private boolean matches(Stamp other) {
             return attributes.equals(other.attributes);
         }
     }
@@ -61,7 +61,7 @@ final class ReadModel implements ModelFile {
         long bytes;
         try {
             bytes = digest(path, digest);
-            if (!Stamp.of(path).isThatOf(before)) {
+            if (!Stamp.of(path).matches(before)) {
                 throw new IOException("it was changed while it was read; start again when it no longer changes");
             }
         } catch (IOException e) {
@@ -102,35 +102,35 @@ final class ReadModel implements ModelFile {
     }
 
     @Override
-    public Optional<String> change() {
+    public Optional<String> detectChange() {
         try {
-            Stamp now = Stamp.of(path);
-            if (now.isThatOf(stamp)) {
+            Stamp current = Stamp.of(path);
+            if (current.matches(stamp)) {
                 return Optional.empty();
             }
-            Optional<String> change = changeOfContent();
+            Optional<String> change = detectContentChange();
             if (change.isEmpty()) {
-                stamp = now;
+                stamp = current;
             }
             return change;
         } catch (IOException e) {
-            return Optional.of(changed(reason(e)));
+            return Optional.of(changeMessage(reason(e)));
         }
     }
 
     @Override
-    public Optional<String> changeOfContent() {
-        DigestStream now = new DigestStream();
+    public Optional<String> detectContentChange() {
+        DigestStream current = new DigestStream();
         try {
-            digest(path, now);
+            digest(path, current);
         } catch (IOException e) {
-            return Optional.of(changed(reason(e)));
+            return Optional.of(changeMessage(reason(e)));
         }
-        return now.digest().equals(digest) ? Optional.empty() : Optional.of(changed("its content differs"));
+        return current.digest().equals(digest) ? Optional.empty() : Optional.of(changeMessage("its content differs"));
     }
 
-    private String changed(String how) {
-        return "the model file " + path + " was changed during the job (" + how
+    private String changeMessage(String detail) {
+        return "the model file " + path + " was changed during the job (" + detail
                 + "); restore it and start again to resume, or start again with the new file to redo all the " + "work";
     }
 }

@@ -15,8 +15,8 @@ final class RecipeDigest {
     static String of(String yaml, List<ReadModel> models) {
         DigestStream digest = new DigestStream().put(ByteBuffer.wrap(yaml.getBytes(StandardCharsets.UTF_8)));
         for (ReadModel model : models) {
-            String said = model.bytes() + ":" + model.digest().hex();
-            digest.put(ByteBuffer.wrap(said.getBytes(StandardCharsets.UTF_8)));
+            String description = model.bytes() + ":" + model.digest().hex();
+            digest.put(ByteBuffer.wrap(description.getBytes(StandardCharsets.UTF_8)));
         }
         return digest.digest().hex();
     }

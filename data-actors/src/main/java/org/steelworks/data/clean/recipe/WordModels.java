@@ -15,7 +15,7 @@ final class WordModels {
 
     private static final OperatorParameter LANGUAGE =
             OperatorParameter.text("lang", "en", "Language, by which the model file is named.");
-    private static final OperatorParameter TOKENIZATION = OperatorParameter.truth(
+    private static final OperatorParameter TOKENIZATION = OperatorParameter.flag(
             "tokenization",
             false,
             "Whether words are pieces of a SentencePiece model, instead of whitespace-separated.");
@@ -30,8 +30,8 @@ final class WordModels {
                                 LANGUAGE,
                                 TOKENIZATION,
                                 PIECES,
-                                OperatorParameter.whole("min_num", 10, "Minimum number of words."),
-                                OperatorParameter.whole("max_num", Long.MAX_VALUE, "Maximum number of words.")),
+                                OperatorParameter.integer("min_num", 10, "Minimum number of words."),
+                                OperatorParameter.integer("max_num", Long.MAX_VALUE, "Maximum number of words.")),
                         WordModels::wordsNum),
                 new OperatorEntry(
                         WordRepetitionFilter.NAME,
@@ -39,35 +39,35 @@ final class WordModels {
                                 LANGUAGE,
                                 TOKENIZATION,
                                 PIECES,
-                                OperatorParameter.whole("rep_len", 10, "Length of an n-gram in words, from 1."),
+                                OperatorParameter.integer("rep_len", 10, "Length of an n-gram in words, from 1."),
                                 OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
                                 OperatorParameter.number("max_ratio", 0.5, "Maximum ratio.")),
                         WordModels::wordRepetition));
     }
 
     private static WordsNumFilter wordsNum(Arguments arguments) {
-        long min = arguments.whole("min_num");
-        long max = arguments.whole("max_num");
+        long min = arguments.getLong("min_num");
+        long max = arguments.getLong("max_num");
         return hasModel(arguments)
                 ? new WordsNumFilter(pieces(arguments)::each, min, max)
                 : new WordsNumFilter(min, max);
     }
 
     private static WordRepetitionFilter wordRepetition(Arguments arguments) {
-        int length = arguments.small("rep_len");
-        double min = arguments.number("min_ratio");
-        double max = arguments.number("max_ratio");
+        int length = arguments.getInt("rep_len");
+        double min = arguments.getDouble("min_ratio");
+        double max = arguments.getDouble("max_ratio");
         return hasModel(arguments)
                 ? new WordRepetitionFilter(pieces(arguments)::each, length, min, max)
                 : new WordRepetitionFilter(length, min, max);
     }
 
     private static boolean hasModel(Arguments arguments) {
-        if (!arguments.truth("tokenization") && !arguments.text("sp_model").isEmpty()) {
+        if (!arguments.getBoolean("tokenization") && !arguments.text("sp_model").isEmpty()) {
             throw new IllegalArgumentException("sp_model \"" + arguments.text("sp_model")
                     + "\" has no effect on whitespace-separated words; write tokenization: true, or leave it out");
         }
-        return arguments.truth("tokenization");
+        return arguments.getBoolean("tokenization");
     }
 
     /** The SentencePiece model of the operator's language. */

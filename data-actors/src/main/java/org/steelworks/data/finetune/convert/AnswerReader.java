@@ -14,6 +14,6 @@ import org.steelworks.data.read.record.RawRecord;
 record AnswerReader(String question, String answer) implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        return ExampleLine.instruction(Conversation.said(record, question), Conversation.said(record, answer));
+        return ExampleLine.instruction(Conversation.requiredText(record, question), Conversation.requiredText(record, answer));
     }
 }

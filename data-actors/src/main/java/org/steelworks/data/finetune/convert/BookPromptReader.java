@@ -7,16 +7,16 @@ import org.steelworks.data.read.record.RawRecord;
 
 /** Converts OpenBookQA to reinforcement learning prompts. */
 final class BookPromptReader implements RawReader {
-    private static final String ASKED = "Please think step by step about each option of the following multiple-choice"
+    private static final String INSTRUCTION = "Please think step by step about each option of the following multiple-choice"
             + " question, and then provide the final answer.\n\nMultiple-choice question:\n";
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        ChoiceQuestion asked = ChoiceQuestion.labelled(record);
-        if (asked.options().size() != ChoiceQuestion.LETTERS) {
+        ChoiceQuestion question = ChoiceQuestion.labelled(record);
+        if (question.options().size() != ChoiceQuestion.OPTION_COUNT) {
             return new RawRecord.Skipped("not four options");
         }
         return ExampleLine.prompt(
-                "openbookqa", ASKED + asked.question() + "\n" + asked.lines(), asked.letter(), asked.options());
+                "openbookqa", INSTRUCTION + question.question() + "\n" + question.lines(), question.letter(), question.options());
     }
 }

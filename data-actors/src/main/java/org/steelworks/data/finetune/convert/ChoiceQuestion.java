@@ -14,26 +14,26 @@ import org.steelworks.data.read.record.MalformedRecord;
  */
 record ChoiceQuestion(String question, List<String> options, int answer) {
     /** The number of options in Steel-LLM's questions. */
-    static final int LETTERS = 4;
+    static final int OPTION_COUNT = 4;
 
     /** Parses OpenBookQA and ARC, in their table or upstream JSON layout. The answer is given by its label. */
     static ChoiceQuestion labelled(JsonNode record) throws MalformedRecord {
         String stem = record.has("question_stem") ? "question_stem" : "question";
-        JsonNode asked = Fields.required(record, stem);
-        JsonNode choices = Fields.required(asked.isObject() ? asked : record, "choices");
-        String question = asked.isObject() ? Conversation.said(asked, "stem") : Conversation.said(record, stem);
+        JsonNode questionNode = Fields.required(record, stem);
+        JsonNode choices = Fields.required(questionNode.isObject() ? questionNode : record, "choices");
+        String question = questionNode.isObject() ? Conversation.requiredText(questionNode, "stem") : Conversation.requiredText(record, stem);
         List<String> labels = new ArrayList<>();
         List<String> options = new ArrayList<>();
         if (choices.isArray()) {
             for (JsonNode choice : choices) {
-                labels.add(Conversation.said(choice, "label"));
-                options.add(Conversation.said(choice, "text"));
+                labels.add(Conversation.requiredText(choice, "label"));
+                options.add(Conversation.requiredText(choice, "text"));
             }
         } else {
             labels.addAll(texts(choices, "label"));
             options.addAll(texts(choices, "text"));
         }
-        String key = Conversation.said(record, "answerKey");
+        String key = Conversation.requiredText(record, "answerKey");
         int answer = labels.indexOf(key);
         if (answer < 0 || answer >= options.size()) {
             throw new MalformedRecord("answer \"" + key + "\" is none of the choices " + labels);
@@ -43,10 +43,10 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
 
     /** Parses LogiQA, with the keys of its table layout or of its second edition. The answer is a 0-based index. */
     static ChoiceQuestion numbered(JsonNode record) throws MalformedRecord {
-        boolean second = record.has("text");
-        String context = Conversation.said(record, second ? "text" : "context");
-        String query = Conversation.said(record, second ? "question" : "query");
-        String key = second ? "answer" : "correct_option";
+        boolean secondEdition = record.has("text");
+        String context = Conversation.requiredText(record, secondEdition ? "text" : "context");
+        String query = Conversation.requiredText(record, secondEdition ? "question" : "query");
+        String key = secondEdition ? "answer" : "correct_option";
         List<String> options = texts(record, "options");
         JsonNode answer = Fields.required(record, key);
         if (!answer.isIntegralNumber() || answer.asInt(-1) < 0 || answer.asInt() >= options.size()) {
@@ -63,20 +63,20 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
 
     /** Whether the correct option is one of A to D. */
     boolean isAnswerable() {
-        return answer < LETTERS;
+        return answer < OPTION_COUNT;
     }
 
     /** Formats options A to D, one per line. */
     String lines() {
         StringBuilder lines = new StringBuilder();
-        for (int i = 0; i < Math.min(LETTERS, options.size()); i++) {
+        for (int i = 0; i < Math.min(OPTION_COUNT, options.size()); i++) {
             lines.append(letter(i)).append(". ").append(options.get(i)).append('\n');
         }
         return lines.toString();
     }
 
-    private static String letter(int place) {
-        return Character.toString('A' + place);
+    private static String letter(int index) {
+        return Character.toString('A' + index);
     }
 
     private static List<String> texts(JsonNode object, String key) throws MalformedRecord {

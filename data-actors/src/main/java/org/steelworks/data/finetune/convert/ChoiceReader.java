@@ -12,7 +12,7 @@ import org.steelworks.data.read.record.ReadingRules;
  * @param question parses a record
  */
 record ChoiceReader(Source question, ReadingRules rules) implements RawReader {
-    private static final String ASKED =
+    private static final String INSTRUCTION =
             "The following is a multiple-choice question. Please choose the most suitable one"
                     + " among A, B, C and D as the answer to this question.\n\n";
 
@@ -23,21 +23,21 @@ record ChoiceReader(Source question, ReadingRules rules) implements RawReader {
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        ChoiceQuestion asked = question.of(record);
-        if (rules == ReadingRules.COMPAT && isLost(record, asked)) {
+        ChoiceQuestion parsed = question.of(record);
+        if (rules == ReadingRules.COMPAT && failsInSteelLlm(record, parsed)) {
             return new RawRecord.NoText();
         }
-        if (rules == ReadingRules.CORRECTED && !asked.isAnswerable()) {
+        if (rules == ReadingRules.CORRECTED && !parsed.isAnswerable()) {
             return new RawRecord.Skipped("the answer is behind option D");
         }
         return ExampleLine.instruction(
-                ASKED + asked.question() + "\n" + asked.lines(),
-                asked.letter() + ". " + asked.options().get(asked.answer()));
+                INSTRUCTION + parsed.question() + "\n" + parsed.lines(),
+                parsed.letter() + ". " + parsed.options().get(parsed.answer()));
     }
 
     /** Steel-LLM fails on numeric answer keys and on fewer than four options, and then repeats the previous example. */
-    private static boolean isLost(JsonNode record, ChoiceQuestion asked) {
+    private static boolean failsInSteelLlm(JsonNode record, ChoiceQuestion parsed) {
         String key = record.path("answerKey").asText("A");
-        return asked.options().size() < ChoiceQuestion.LETTERS || !Character.isLetter(key.charAt(0));
+        return parsed.options().size() < ChoiceQuestion.OPTION_COUNT || !Character.isLetter(key.charAt(0));
     }
 }

@@ -21,14 +21,14 @@ final class Conversation {
             throw new MalformedRecord("key \"" + key + "\" is empty, expected turns");
         }
         for (JsonNode turn : turns) {
-            said(turn, speaker);
-            said(turn, text);
+            requiredText(turn, speaker);
+            requiredText(turn, text);
         }
         return turns;
     }
 
     /** Returns a string field that must be present and not null. */
-    static String said(JsonNode object, String key) throws MalformedRecord {
+    static String requiredText(JsonNode object, String key) throws MalformedRecord {
         if (Fields.required(object, key).isNull()) {
             throw new MalformedRecord("key \"" + key + "\" is null, expected a string");
         }

@@ -26,7 +26,7 @@ enum Draw {
     private static final int SHUFFLE_SEED = 42;
     private static final int TRAIN = 8_000;
     private static final int TEST = 1_000;
-    private static final int LOOKED_AT = 50;
+    private static final int INSPECTION = 50;
 
     /**
      * A range of consecutive examples from one split.
@@ -48,33 +48,33 @@ enum Draw {
     record Part(String ending, String split, int first, int[] examples) {}
 
     /** Distributes the examples over the output files. */
-    List<Part> parts(List<Read> read) {
-        int all = read.isEmpty() ? 0 : read.get(read.size() - 1).to();
+    List<Part> parts(List<Read> ranges) {
+        int total = ranges.isEmpty() ? 0 : ranges.get(ranges.size() - 1).to();
         return switch (this) {
-            case ALL -> List.of(new Part("", "", 0, range(0, all)));
-            case ENGLISH_SHARE -> List.of(sample(all, (int) (all * SHARE)));
-            case ENGLISH_PAIRS -> List.of(sample(all, Math.min(all, PAIRS)));
-            case SHUFFLED_SPLITS -> shuffled(all);
+            case ALL -> List.of(new Part("", "", 0, range(0, total)));
+            case ENGLISH_SHARE -> List.of(sample(total, (int) (total * SHARE)));
+            case ENGLISH_PAIRS -> List.of(sample(total, Math.min(total, PAIRS)));
+            case SHUFFLED_SPLITS -> shuffled(total);
             case OWN_SPLITS ->
-                read.stream()
+                ranges.stream()
                         .map(split -> new Part(
                                 "_" + split.name(), split.name(), split.from(), range(split.from(), split.to())))
                         .toList();
         };
     }
 
-    private static Part sample(int all, int count) {
-        return new Part("", "", 0, new PythonRandom(SAMPLE_SEED).sample(all, count));
+    private static Part sample(int total, int count) {
+        return new Part("", "", 0, new PythonRandom(SAMPLE_SEED).sample(total, count));
     }
 
-    private static List<Part> shuffled(int all) {
-        List<Integer> places = new ArrayList<>(IntStream.range(0, all).boxed().toList());
-        new PythonRandom(SHUFFLE_SEED).shuffle(places);
-        int[] order = places.stream().mapToInt(Integer::intValue).toArray();
+    private static List<Part> shuffled(int total) {
+        List<Integer> indexes = new ArrayList<>(IntStream.range(0, total).boxed().toList());
+        new PythonRandom(SHUFFLE_SEED).shuffle(indexes);
+        int[] order = indexes.stream().mapToInt(Integer::intValue).toArray();
         return List.of(
                 new Part("_train", "train", 0, slice(order, 0, TRAIN)),
                 new Part("_test", "test", 0, slice(order, TRAIN, TEST)),
-                new Part("_test_50", "", 0, slice(order, TRAIN + TEST, LOOKED_AT)));
+                new Part("_test_50", "", 0, slice(order, TRAIN + TEST, INSPECTION)));
     }
 
     /** Returns up to {@code count} elements. */

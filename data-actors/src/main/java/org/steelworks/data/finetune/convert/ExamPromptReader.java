@@ -8,7 +8,7 @@ import org.steelworks.data.read.record.RawRecord;
 
 /** Converts WanJuan's exam questions to reinforcement learning prompts. */
 final class ExamPromptReader implements RawReader {
-    private static final String ASKED = "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n";
+    private static final String INSTRUCTION = "请一步步思考以下选择题的每个选项，然后再给出最终答案。\n\n 选择题：\n";
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
@@ -17,8 +17,8 @@ final class ExamPromptReader implements RawReader {
             return new RawRecord.Skipped("no answer");
         }
         ExamQuestion question = ExamQuestion.of(record);
-        return question.options().size() == ChoiceQuestion.LETTERS
-                ? ExampleLine.prompt("chinese_choice", ASKED + question.text(), answer, question.options())
+        return question.options().size() == ChoiceQuestion.OPTION_COUNT
+                ? ExampleLine.prompt("chinese_choice", INSTRUCTION + question.text(), answer, question.options())
                 : new RawRecord.Skipped("not four options");
     }
 }

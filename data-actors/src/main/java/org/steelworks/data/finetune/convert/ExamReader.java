@@ -13,7 +13,7 @@ import org.steelworks.data.read.record.RawRecord;
  */
 record ExamReader(boolean reasoning) implements RawReader {
     /** The minimum length of a usable explanation, in characters. */
-    private static final int EXPLANATION = 10;
+    private static final int MIN_EXPLANATION_CHARS = 10;
 
     /** Begins the sentence that names the answer. */
     private static final String THEREFORE = "故选";
@@ -25,7 +25,7 @@ record ExamReader(boolean reasoning) implements RawReader {
         String question = ExamQuestion.of(record).text();
         String answer = Fields.text(record, "std_ans");
         String detail = Fields.text(record, "answer_detail");
-        boolean explained = reasoning && !answer.isEmpty() && detail.codePointCount(0, detail.length()) >= EXPLANATION;
+        boolean explained = reasoning && !answer.isEmpty() && detail.codePointCount(0, detail.length()) >= MIN_EXPLANATION_CHARS;
         String output = explained ? reasons(detail) + "答案为" + answer : answer + "。" + detail;
         if (output.contains(OMITTED)) {
             return new RawRecord.Skipped("the answer says " + OMITTED + ", omitted");

@@ -19,7 +19,7 @@ final class ExampleLine {
     /**
      * The placeholder for a prompt's split and index. It cannot occur inside a JSON string, where quotes are escaped.
      */
-    private static final String NO_PLACE = "\"extra_info\": {\"split\": null, \"index\": null";
+    private static final String POSITION_PLACEHOLDER = "\"extra_info\": {\"split\": null, \"index\": null";
 
     private static final ObjectWriter JSON = JsonMapper.builder(JsonFactory.builder()
                     .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
@@ -48,19 +48,19 @@ final class ExampleLine {
     }
 
     /**
-     * Formats a prompt and its ground truth. {@link #placed} fills in the split and index later.
+     * Formats a prompt and its ground truth. {@link #withPosition} fills in the split and index later.
      *
      * @param source selects the reward
      * @param options the options of a multiple-choice question, otherwise empty
      */
-    static RawRecord prompt(String source, String content, String truth, List<String> options) {
+    static RawRecord prompt(String source, String content, String groundTruth, List<String> options) {
         ObjectNode row = object().put("data_source", source);
         row.putArray("prompt").addObject().put("role", "user").put("content", content);
         row.put("ability", "math");
-        row.putObject("reward_model").put("style", "rule").put("ground_truth", truth);
-        ObjectNode more = row.putObject("extra_info").putNull("split").putNull("index");
+        row.putObject("reward_model").put("style", "rule").put("ground_truth", groundTruth);
+        ObjectNode extraInfo = row.putObject("extra_info").putNull("split").putNull("index");
         if (!options.isEmpty()) {
-            options.forEach(more.putArray("choice_list")::add);
+            options.forEach(extraInfo.putArray("choice_list")::add);
         }
         return line(row);
     }
@@ -70,9 +70,9 @@ final class ExampleLine {
      *
      * @param split the split's name, or empty
      */
-    static String placed(String line, String split, int index) {
+    static String withPosition(String line, String split, int index) {
         String name = split.isEmpty() ? "null" : "\"" + split + "\"";
-        return line.replace(NO_PLACE, "\"extra_info\": {\"split\": " + name + ", \"index\": " + index);
+        return line.replace(POSITION_PLACEHOLDER, "\"extra_info\": {\"split\": " + name + ", \"index\": " + index);
     }
 
     private static ObjectNode object() {
@@ -92,18 +92,18 @@ final class ExampleLine {
         private static final long serialVersionUID = 1L;
 
         @Override
-        public void writeObjectFieldValueSeparator(JsonGenerator to) throws IOException {
-            to.writeRaw(": ");
+        public void writeObjectFieldValueSeparator(JsonGenerator generator) throws IOException {
+            generator.writeRaw(": ");
         }
 
         @Override
-        public void writeObjectEntrySeparator(JsonGenerator to) throws IOException {
-            to.writeRaw(", ");
+        public void writeObjectEntrySeparator(JsonGenerator generator) throws IOException {
+            generator.writeRaw(", ");
         }
 
         @Override
-        public void writeArrayValueSeparator(JsonGenerator to) throws IOException {
-            to.writeRaw(", ");
+        public void writeArrayValueSeparator(JsonGenerator generator) throws IOException {
+            generator.writeRaw(", ");
         }
     }
 }

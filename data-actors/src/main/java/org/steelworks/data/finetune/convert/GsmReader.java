@@ -15,21 +15,21 @@ import org.steelworks.data.read.record.RawRecord;
  */
 record GsmReader(boolean prompts) implements RawReader {
     /** Requests an answer in a parseable format. */
-    static final String ASKED = "Let's think step by step and output the final answer after \"####\".";
+    static final String INSTRUCTION = "Let's think step by step and output the final answer after \"####\".";
 
     private static final Pattern NUMBER = Pattern.compile("#### (-?[0-9.,]+)");
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        String question = Conversation.said(record, "question");
-        String answer = Conversation.said(record, "answer");
+        String question = Conversation.requiredText(record, "question");
+        String answer = Conversation.requiredText(record, "answer");
         Matcher number = NUMBER.matcher(answer);
         if (!number.find()) {
             throw new MalformedRecord("key \"answer\" has no number behind \"#### \"");
         }
         return prompts
                 ? ExampleLine.prompt(
-                        "openai/gsm8k", question + " " + ASKED, number.group(1).replace(",", ""), List.of())
-                : ExampleLine.instruction(ASKED + question, answer);
+                        "openai/gsm8k", question + " " + INSTRUCTION, number.group(1).replace(",", ""), List.of())
+                : ExampleLine.instruction(INSTRUCTION + question, answer);
     }
 }

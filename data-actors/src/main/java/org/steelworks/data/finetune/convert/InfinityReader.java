@@ -10,13 +10,13 @@ import org.steelworks.data.read.record.RawRecord;
 /** Selects the Chinese conversations of Infinity-Instruct that fit Steel-LLM's sequence length. */
 final class InfinityReader implements RawReader {
     /** The exclusive limit on a conversation's tokens. */
-    private static final int TOKENS = 768;
+    private static final int TOKEN_LIMIT = 768;
 
-    private final ToIntFunction<String> tokens;
+    private final ToIntFunction<String> tokenCounter;
 
-    /** @param tokens counts the tokens of a text */
-    InfinityReader(ToIntFunction<String> tokens) {
-        this.tokens = tokens;
+    /** @param tokenCounter counts the tokens of a text */
+    InfinityReader(ToIntFunction<String> tokenCounter) {
+        this.tokenCounter = tokenCounter;
     }
 
     @Override
@@ -27,8 +27,8 @@ final class InfinityReader implements RawReader {
         JsonNode turns = Conversation.of(record, "conversations", "from", "value");
         StringBuilder all = new StringBuilder();
         turns.forEach(turn -> all.append(turn.path("value").textValue()));
-        return tokens.applyAsInt(all.toString()) < TOKENS
+        return tokenCounter.applyAsInt(all.toString()) < TOKEN_LIMIT
                 ? ExampleLine.conversation(turns)
-                : new RawRecord.Skipped(TOKENS + " tokens or more");
+                : new RawRecord.Skipped(TOKEN_LIMIT + " tokens or more");
     }
 }

@@ -9,15 +9,15 @@ import org.steelworks.text.PythonText;
 
 /** Converts LIMO, replacing each solution's final answer section with an answer in GSM8K's format. */
 final class LimoReader implements RawReader {
-    private static final String ANNOUNCED = "**Final Answer**";
+    private static final String FINAL_ANSWER_MARKER = "**Final Answer**";
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        String question = Conversation.said(record, "question") + " " + GsmReader.ASKED;
-        String solution = Conversation.said(record, "solution");
-        int end = solution.indexOf(ANNOUNCED);
+        String question = Conversation.requiredText(record, "question") + " " + GsmReader.INSTRUCTION;
+        String solution = Conversation.requiredText(record, "solution");
+        int end = solution.indexOf(FINAL_ANSWER_MARKER);
         if (end < 0) {
-            return new RawRecord.Skipped("a solution without " + ANNOUNCED);
+            return new RawRecord.Skipped("a solution without " + FINAL_ANSWER_MARKER);
         }
         return ExampleLine.instruction(
                 question,
@@ -26,6 +26,6 @@ final class LimoReader implements RawReader {
 
     private static String answer(JsonNode record) throws MalformedRecord {
         JsonNode answer = Fields.required(record, "answer");
-        return answer.isNumber() ? answer.asText() : Conversation.said(record, "answer");
+        return answer.isNumber() ? answer.asText() : Conversation.requiredText(record, "answer");
     }
 }

@@ -20,7 +20,7 @@ final class SetAside implements Closeable {
     /** Reasons that differ only in their numbers count as one cause. */
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
     /** Causes beyond this number are written to the file but not summarized. */
-    private static final int MOST = 100;
+    private static final int MAX_CAUSES = 100;
 
     private final String set;
     private final BufferedWriter out;
@@ -37,11 +37,11 @@ final class SetAside implements Closeable {
         out.write(Quarantine.line(set, reject));
         out.write('\n');
         String kind = NUMBERS.matcher(reject.reason()).replaceAll("0");
-        if (causes.size() < MOST || causes.containsKey(kind)) {
+        if (causes.size() < MAX_CAUSES || causes.containsKey(kind)) {
             causes.merge(
                     kind,
                     new TuningReport.Cause(reject.reason(), 1, reject.source(), reject.line()),
-                    (first, again) -> first.oneMore());
+                    (first, again) -> first.incremented());
         }
     }
 

@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
  *
  * @param parts the subsets, as they appear in folder or file names, or empty if there are none
  * @param splits the splits to read. If empty, all files are read.
- * @param without a folder to exclude because it holds the same rows in another form, or empty
+ * @param excludedFolder a folder to exclude because it holds the same rows in another form, or empty
  */
-record SourceOrder(List<String> parts, List<String> splits, String without) {
+record SourceOrder(List<String> parts, List<String> splits, String excludedFolder) {
     /** All files, by name. */
     static final SourceOrder BY_NAME = new SourceOrder(List.of(), List.of(), "");
 
@@ -19,11 +19,11 @@ record SourceOrder(List<String> parts, List<String> splits, String without) {
     private static final String VALIDATION = "validation";
 
     /** The number of trailing path components searched for a subset name. */
-    private static final int NAMES = 4;
+    private static final int MAX_DEPTH = 4;
 
     /** Whether a file found in a folder belongs to one of the splits to read. */
-    boolean takes(Path file) {
-        return splits.isEmpty() || (!named(file).isEmpty() && !folder(file).equalsIgnoreCase(without));
+    boolean includes(Path file) {
+        return splits.isEmpty() || (!named(file).isEmpty() && !folder(file).equalsIgnoreCase(excludedFolder));
     }
 
     /** Returns a file's split, which defaults to the first. Empty if the dataset has no splits. */
@@ -58,7 +58,7 @@ record SourceOrder(List<String> parts, List<String> splits, String without) {
     /** Returns the index of the subset named by the innermost matching path component. */
     private int part(Path file) {
         Path path = file.toAbsolutePath();
-        for (int i = 0; i < NAMES && path != null && path.getFileName() != null; i++) {
+        for (int i = 0; i < MAX_DEPTH && path != null && path.getFileName() != null; i++) {
             String name = path.getFileName().toString();
             for (int part = 0; part < parts.size(); part++) {
                 if (Pattern.compile("(?i)(\\A|-)" + parts.get(part) + "(\\z|-)")

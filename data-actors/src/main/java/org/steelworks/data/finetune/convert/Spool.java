@@ -53,18 +53,18 @@ final class Spool implements Closeable {
         out.flush();
     }
 
-    String line(int place) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate((int) (ends[place] - start(place)));
+    String line(int index) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate((int) (ends[index] - start(index)));
         while (bytes.hasRemaining()) {
-            if (file.read(bytes, start(place) + bytes.position()) < 0) {
-                throw new EOFException("the file of collected examples ends before example " + place);
+            if (file.read(bytes, start(index) + bytes.position()) < 0) {
+                throw new EOFException("the file of collected examples ends before example " + index);
             }
         }
         return new String(bytes.array(), StandardCharsets.UTF_8);
     }
 
-    private long start(int place) {
-        return place == 0 ? 0 : ends[place - 1];
+    private long start(int index) {
+        return index == 0 ? 0 : ends[index - 1];
     }
 
     @Override

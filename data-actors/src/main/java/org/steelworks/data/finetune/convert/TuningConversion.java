@@ -32,16 +32,16 @@ import org.steelworks.text.encoding.Encoding;
  * example.
  */
 public final class TuningConversion {
-    private static final int TOLD_EVERY = 1_000;
+    private static final int PROGRESS_INTERVAL = 1_000;
 
     private final Request request;
     private final Listener listener;
     private final RawParser parser;
     private final Spool spool;
-    private final SetAside aside;
+    private final SetAside rejects;
     private final Map<String, Long> skipped = new TreeMap<>();
     private final List<Draw.Read> read = new ArrayList<>();
-    private String last;
+    private String lastExample;
     private long records;
 
     /**
@@ -62,40 +62,40 @@ public final class TuningConversion {
         void progress(long bytesDone, long bytesTotal, long records, long examples);
     }
 
-    private TuningConversion(Request request, RawParser parser, Listener listener, Spool spool, SetAside aside) {
+    private TuningConversion(Request request, RawParser parser, Listener listener, Spool spool, SetAside rejects) {
         this.request = request;
         this.parser = parser;
         this.listener = listener;
         this.spool = spool;
-        this.aside = aside;
+        this.rejects = rejects;
     }
 
     /**
      * Runs the conversion. Output files get their final names only when complete.
      *
-     * @param tokens counts a text's tokens. Called only for datasets that filter by length.
+     * @param tokenCounter counts a text's tokens. Called only for datasets that filter by length.
      * @throws PrepareFailure if there are no input files or no valid examples
      */
-    public static TuningReport run(Request request, ToIntFunction<String> tokens, Listener listener)
+    public static TuningReport run(Request request, ToIntFunction<String> tokenCounter, Listener listener)
             throws IOException {
         TuningFiles files = TuningFiles.of(request.set(), request.in());
         Path out = Files.createDirectories(request.out());
-        files.refuseIn(out);
+        files.requireOutside(out);
         String name = request.set().file();
-        RawParser parser = new RecordParser(request.set().reader(request.rules(), tokens), ReadingRules.CORRECTED);
+        RawParser parser = new RecordParser(request.set().reader(request.rules(), tokenCounter), ReadingRules.CORRECTED);
         Path quarantine = out.resolve(name + ".quarantine.jsonl");
         Path quarantined = out.resolve(name + ".quarantine.aside");
         try (Spool spool = new Spool(out.resolve(name + ".spool"));
-                SetAside aside = new SetAside(name, quarantined)) {
-            TuningConversion conversion = new TuningConversion(request, parser, listener, spool, aside);
+                SetAside rejects = new SetAside(name, quarantined)) {
+            TuningConversion conversion = new TuningConversion(request, parser, listener, spool, rejects);
             conversion.read(files);
-            aside.flush();
-            if (aside.count() > 0) {
+            rejects.flush();
+            if (rejects.count() > 0) {
                 new DurableStore().publish(quarantined, quarantine);
             } else {
                 Files.deleteIfExists(quarantine);
             }
-            return conversion.written(files.notes());
+            return conversion.writeOutputs(files.notes());
         } finally {
             Files.deleteIfExists(quarantined);
         }
@@ -119,61 +119,61 @@ public final class TuningConversion {
     private void read(TuningFiles.Source source, long done, long total) throws IOException {
         Container container = Container.of(
                 source.name(), source.path(), RawFormat.RECORDS, request.encoding(), ReadingRules.CORRECTED);
-        Reading whole = Reading.whole(PrepareSpec.DEFAULT_LONGEST_LINE, ReadingRules.CORRECTED)
-                .in(request.encoding());
+        Reading whole = Reading.whole(PrepareSpec.DEFAULT_MAX_LINE_BYTES, ReadingRules.CORRECTED)
+                .withEncoding(request.encoding());
         OpenRecords open = OpenRecords.open(
                 source.path(), source.name(), container, request.set().columns(), whole);
         try (RecordSource lines = open.records()) {
             for (RawLine line = lines.next(); line != null; line = lines.next()) {
-                take(source, line);
-                if (++records % TOLD_EVERY == 0) {
+                addRecord(source, line);
+                if (++records % PROGRESS_INTERVAL == 0) {
                     listener.progress(done + open.bytesRead().getAsLong(), total, records, spool.size());
                 }
             }
         }
     }
 
-    private void take(TuningFiles.Source source, RawLine line) throws IOException {
+    private void addRecord(TuningFiles.Source source, RawLine line) throws IOException {
         RawRecord record = parser.parse(line);
         if (record instanceof RawRecord.Text example) {
-            last = example.text();
-            spool.add(last);
-        } else if (record instanceof RawRecord.Skipped left) {
-            skipped.merge(left.reason(), 1L, Long::sum);
+            lastExample = example.text();
+            spool.add(lastExample);
+        } else if (record instanceof RawRecord.Skipped skippedRecord) {
+            skipped.merge(skippedRecord.reason(), 1L, Long::sum);
         } else if (record instanceof RawRecord.Malformed bad) {
-            aside.add(new Reject(source.name(), line.number(), bad.reason(), RecordParser.excerpt(line)));
-        } else if (last != null) {
-            spool.add(last);
+            rejects.add(new Reject(source.name(), line.number(), bad.reason(), RecordParser.excerpt(line)));
+        } else if (lastExample != null) {
+            spool.add(lastExample);
         }
     }
 
-    private TuningReport written(List<String> notes) throws IOException {
+    private TuningReport writeOutputs(List<String> notes) throws IOException {
         if (spool.size() == 0) {
-            throw nothing();
+            throw noExamplesFailure();
         }
         List<TuningReport.Written> files = new ArrayList<>();
-        for (Draw.Part part : request.set().draw(request.rules()).parts(read)) {
+        for (Draw.Part part : request.set().sampling(request.rules()).parts(read)) {
             String name = request.set().file() + part.ending() + ".jsonl";
             write(part, name);
             files.add(new TuningReport.Written(name, part.examples().length));
         }
-        return new TuningReport(records, spool.size(), files, skipped, aside.count(), aside.causes(), notes);
+        return new TuningReport(records, spool.size(), files, skipped, rejects.count(), rejects.causes(), notes);
     }
 
     private void write(Draw.Part part, String name) throws IOException {
-        Path whole = request.out().resolve(name + ".whole");
-        try (BufferedWriter out = Files.newBufferedWriter(whole, StandardCharsets.UTF_8)) {
+        Path tempFile = request.out().resolve(name + ".whole");
+        try (BufferedWriter out = Files.newBufferedWriter(tempFile, StandardCharsets.UTF_8)) {
             for (int example : part.examples()) {
-                out.write(ExampleLine.placed(spool.line(example), part.split(), example - part.first()));
+                out.write(ExampleLine.withPosition(spool.line(example), part.split(), example - part.first()));
                 out.write('\n');
             }
         }
-        new DurableStore().publish(whole, request.out().resolve(name));
+        new DurableStore().publish(tempFile, request.out().resolve(name));
     }
 
-    private PrepareFailure nothing() {
+    private PrepareFailure noExamplesFailure() {
         List<String> causes = new ArrayList<>();
-        for (TuningReport.Cause cause : aside.causes()) {
+        for (TuningReport.Cause cause : rejects.causes()) {
             causes.add(String.format(
                     Locale.ROOT,
                     "%,d: %s, the first in %s, line %d",

@@ -28,28 +28,28 @@ record TuningFiles(List<Source> sources, List<String> notes) {
     /** @throws PrepareFailure if no file is found */
     static TuningFiles of(TuningSet set, List<Path> in) throws IOException {
         SourceOrder order = set.order();
-        PassedOver passedOver = new PassedOver();
+        PassedOver skipped = new PassedOver();
         List<Source> sources = new ArrayList<>();
         for (Path root : in) {
             boolean isFolder = Files.isDirectory(root);
-            for (Path path : FolderFiles.of(root, set.names(), passedOver)) {
+            for (Path path : FolderFiles.of(root, set.names(), skipped)) {
                 long bytes = Files.size(path);
                 if (bytes == 0) {
-                    passedOver.add(path, "it is empty");
-                } else if (isFolder && !order.takes(path)) {
-                    passedOver.add(path, "it is none of the splits that " + set.key() + " is made of");
+                    skipped.add(path, "it is empty");
+                } else if (isFolder && !order.includes(path)) {
+                    skipped.add(path, "it is none of the splits that " + set.key() + " is made of");
                 } else {
                     Path name = isFolder ? root.relativize(path) : path.getFileName();
                     sources.add(new Source(path, name.toString().replace('\\', '/'), bytes, order.split(path)));
                 }
             }
         }
-        List<String> notes = passedOver.told();
+        List<String> notes = skipped.summarize();
         if (sources.isEmpty()) {
             throw new PrepareFailure(
                     "nothing to read in " + in + (notes.isEmpty() ? "" : " (" + String.join("; ", notes) + ")")
                             + "; give the files of " + set.key() + ", or a folder with files that "
-                            + set.names().described());
+                            + set.names().describe());
         }
         sources.sort(Comparator.comparingInt(source -> order.rank(source.path())));
         return new TuningFiles(List.copyOf(sources), notes);
@@ -59,7 +59,7 @@ record TuningFiles(List<Source> sources, List<String> notes) {
      * @throws PrepareFailure if an input is in the output folder, where results could overwrite it or be read as input
      *     later
      */
-    void refuseIn(Path out) throws IOException {
+    void requireOutside(Path out) throws IOException {
         Path folder = out.toRealPath();
         for (Source source : sources) {
             if (folder.equals(source.path().toRealPath().getParent())) {

@@ -38,7 +38,7 @@ public record TuningReport(
      * @param line that record's line, element or row number
      */
     public record Cause(String reason, long count, String source, long line) {
-        Cause oneMore() {
+        Cause incremented() {
             return new Cause(reason, count + 1, source, line);
         }
     }

@@ -38,13 +38,13 @@ public enum TuningSet {
 
     private final String key;
     private final String file;
-    private final Draw draw;
+    private final Draw sampling;
     private final List<String> columns;
 
-    TuningSet(String key, String file, Draw draw, String... columns) {
+    TuningSet(String key, String file, Draw sampling, String... columns) {
         this.key = key;
         this.file = file;
-        this.draw = draw;
+        this.sampling = sampling;
         this.columns = List.of(columns);
     }
 
@@ -92,14 +92,14 @@ public enum TuningSet {
     }
 
     /** Steel-LLM samples WebInstruct but then writes all examples, which compatibility mode reproduces. */
-    Draw draw(ReadingRules rules) {
-        return this == WEBINSTRUCT && rules == ReadingRules.COMPAT ? Draw.ALL : draw;
+    Draw sampling(ReadingRules rules) {
+        return this == WEBINSTRUCT && rules == ReadingRules.COMPAT ? Draw.ALL : sampling;
     }
 
-    /** @param tokens counts a text's tokens. Called only if {@link #countsTokens} is true. */
-    RawReader reader(ReadingRules rules, ToIntFunction<String> tokens) {
+    /** @param tokenCounter counts a text's tokens. Called only if {@link #countsTokens} is true. */
+    RawReader reader(ReadingRules rules, ToIntFunction<String> tokenCounter) {
         return switch (this) {
-            case INFINITY -> new InfinityReader(tokens);
+            case INFINITY -> new InfinityReader(tokenCounter);
             case EXAM -> new ExamReader(true);
             case EXAM_ANSWERS -> new ExamReader(false);
             case RUOZHIBA -> new AnswerReader("instruction", "output");

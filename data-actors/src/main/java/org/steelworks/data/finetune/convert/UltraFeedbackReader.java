@@ -14,11 +14,11 @@ final class UltraFeedbackReader implements RawReader {
     public RawRecord read(JsonNode record) throws MalformedRecord {
         if (record.has("chosen_response")) {
             return ExampleLine.preference(
-                    Conversation.said(record, "instruction"),
-                    Conversation.said(record, "chosen_response"),
-                    Conversation.said(record, "rejected_response"));
+                    Conversation.requiredText(record, "instruction"),
+                    Conversation.requiredText(record, "chosen_response"),
+                    Conversation.requiredText(record, "rejected_response"));
         }
-        String prompt = Conversation.said(record, "prompt");
+        String prompt = Conversation.requiredText(record, "prompt");
         return ExampleLine.preference(prompt, answer(record, "chosen", prompt), answer(record, "rejected", prompt));
     }
 

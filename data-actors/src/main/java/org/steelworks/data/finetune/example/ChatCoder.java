@@ -28,10 +28,10 @@ interface ChatCoder {
      * Encodes a conversation that ends with an answer.
      *
      * @param trained for each answer that follows a question, whether it has a loss; further flags are ignored
-     * @param whole whether the result must be one sample, even if the template rewrites earlier turns
+     * @param singleSample whether the result must be one sample, even if the template rewrites earlier turns
      * @param limit after a sample with more tokens, only the last sample is encoded
      */
-    Coded conversation(Talk talk, List<Boolean> trained, boolean whole, int limit);
+    Coded conversation(Talk talk, List<Boolean> trained, boolean singleSample, int limit);
 
     /** Encodes a conversation up to where the assistant starts to answer, as one sample without a target. */
     Coded prompt(Talk talk);
@@ -39,10 +39,10 @@ interface ChatCoder {
     /** The indexes of the answers that follow a question. */
     static List<Integer> answers(List<ChatMessage> messages) {
         List<Integer> answers = new ArrayList<>();
-        boolean isAsked = false;
+        boolean seenQuestion = false;
         for (int index = 0; index < messages.size(); index++) {
-            isAsked |= ExampleReader.isQuestion(messages.get(index));
-            if (isAsked && ExampleReader.isAnswer(messages.get(index))) {
+            seenQuestion |= ExampleReader.isQuestion(messages.get(index));
+            if (seenQuestion && ExampleReader.isAnswer(messages.get(index))) {
                 answers.add(index);
             }
         }

@@ -26,7 +26,7 @@ final class ChatCoders {
     /** How special tokens are usually spelled. The role lines of Zephyr and TinyLlama look the same, but are plain text. */
     private static final Pattern SPECIAL = Pattern.compile("(?!<\\|(?:system|user|assistant)\\|>\n)<\\|[^|<>\\s]+\\|>");
 
-    private static final Talk TRIED = new Talk(
+    private static final Talk PROBE_CONVERSATION = new Talk(
             List.of(new ChatMessage("user", "One?"), new ChatMessage("assistant", "Two.")), null, Talk.Form.ROLES);
 
     private ChatCoders() {}
@@ -34,31 +34,31 @@ final class ChatCoders {
     /** @throws InvalidTokenizer if the template and the tokenizer are incompatible */
     static ChatCoder of(RowsRequest request, Tokenizer tokenizer) throws IOException {
         String name = request.examples().template();
-        boolean takesTokens = request.examples().specialInText().equals("token");
+        boolean parseSpecialTokens = request.examples().specialInText().equals("token");
         ChatTemplateText text = request.template();
         try {
-            OwnTemplate own = OwnTemplate.of(text.text(), text.tokens());
+            OwnTemplate template = OwnTemplate.of(text.text(), text.tokens());
             Optional<ChatTemplate> known =
-                    name.startsWith(ExamplesSpec.QWEN) ? ChatMlRule.decide(own) : Optional.empty();
+                    name.startsWith(ExamplesSpec.QWEN) ? ChatMlRule.decide(template) : Optional.empty();
             if (known.isEmpty()) {
-                return own(tokenizer, text, own, takesTokens, false);
+                return templateCoder(tokenizer, text, template, parseSpecialTokens, false);
             }
-            ChatCoder pieces = chatMl(tokenizer, name, known.get(), takesTokens);
+            ChatCoder pieces = chatMl(tokenizer, name, known.get(), parseSpecialTokens);
             // SentencePiece tokenizers put a space before each piece that is encoded alone
-            int[] whole = tokenizer.encode(known.get().render(TRIED.messages()));
-            List<CodedTurn> turns = pieces.conversation(TRIED, List.of(true), false, Integer.MAX_VALUE)
+            int[] whole = tokenizer.encode(known.get().render(PROBE_CONVERSATION.messages()));
+            List<CodedTurn> turns = pieces.conversation(PROBE_CONVERSATION, List.of(true), false, Integer.MAX_VALUE)
                     .samples()
                     .get(0);
             return name.equals("qwen-2024") || Arrays.equals(CodedTurn.joined(turns), whole)
                     ? pieces
-                    : own(tokenizer, text, own, takesTokens, true);
+                    : templateCoder(tokenizer, text, template, parseSpecialTokens, true);
         } catch (UnknownConstruct e) {
             throw new InvalidTokenizer(text.where() + ": this chat template cannot be run, for " + e.getMessage()
                     + ", which is not known; set data.template to plain");
         }
     }
 
-    private static ChatCoder chatMl(Tokenizer tokenizer, String name, ChatTemplate format, boolean takesTokens)
+    private static ChatCoder chatMl(Tokenizer tokenizer, String name, ChatTemplate format, boolean parseSpecialTokens)
             throws InvalidTokenizer {
         for (String token : List.of(ChatTemplate.START, ChatTemplate.END)) {
             require(tokenizer, token, "data.template " + name);
@@ -67,20 +67,20 @@ final class ChatCoders {
         special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
         return new ChatMlCoder(
                 tokenizer,
-                new MessageText(tokenizer, special, takesTokens),
+                new MessageText(tokenizer, special, parseSpecialTokens),
                 format.system(),
                 !name.equals("qwen-2024"));
     }
 
-    private static ChatCoder own(
-            Tokenizer tokenizer, ChatTemplateText text, OwnTemplate own, boolean takesTokens, boolean isQwen)
+    private static ChatCoder templateCoder(
+            Tokenizer tokenizer, ChatTemplateText text, OwnTemplate template, boolean parseSpecialTokens, boolean isQwen)
             throws InvalidTokenizer {
-        ChatRenderer renderer = tokenizer.renderer(own);
+        ChatRenderer renderer = tokenizer.renderer(template);
         try {
-            Matcher spelled = SPECIAL.matcher(
-                    own.write(TRIED.messages(), true, OwnTemplate.ANY_DAY).toString());
-            while (spelled.find()) {
-                require(tokenizer, spelled.group(), text.where());
+            Matcher specialTokens = SPECIAL.matcher(
+                    template.write(PROBE_CONVERSATION.messages(), true, OwnTemplate.FIXED_DATE).toString());
+            while (specialTokens.find()) {
+                require(tokenizer, specialTokens.group(), text.where());
             }
         } catch (RefusedConversation e) {
             throw new InvalidTokenizer(text.where() + ": this chat template rejects a question with its answer ("
@@ -91,12 +91,12 @@ final class ChatCoders {
                     + ": this chat template writes no special token after an answer, so no model could learn to end"
                     + " one; set data.template to plain");
         }
-        return new TemplateCoder(tokenizer, renderer, takesTokens, isQwen);
+        return new TemplateCoder(tokenizer, renderer, parseSpecialTokens, isQwen);
     }
 
-    private static void require(Tokenizer tokenizer, String token, String user) throws InvalidTokenizer {
+    private static void require(Tokenizer tokenizer, String token, String requiredBy) throws InvalidTokenizer {
         if (tokenizer.encode(token).length != 1) {
-            throw new InvalidTokenizer(tokenizer + " has no token " + token + ", which " + user
+            throw new InvalidTokenizer(tokenizer + " has no token " + token + ", which " + requiredBy
                     + " needs; name a tokenizer that has it with model.tokenizer, or set data.template to plain");
         }
     }

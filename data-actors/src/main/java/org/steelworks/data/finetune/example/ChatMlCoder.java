@@ -18,48 +18,48 @@ final class ChatMlCoder implements ChatCoder {
 
     private final MessageText texts;
     private final String system;
-    private final boolean learnsNewline;
+    private final boolean trainOnNewline;
     private final int[] start;
     private final int[] end;
     private final int[] newline;
-    private final int[] speaker;
+    private final int[] assistantHeader;
 
     /**
      * @param system the default system message, or null
-     * @param learnsNewline whether the line feed after an answer's end token is part of the target
+     * @param trainOnNewline whether the line feed after an answer's end token is part of the target
      */
-    ChatMlCoder(Tokenizer tokenizer, MessageText texts, String system, boolean learnsNewline) {
+    ChatMlCoder(Tokenizer tokenizer, MessageText texts, String system, boolean trainOnNewline) {
         this.texts = texts;
         this.system = system;
-        this.learnsNewline = learnsNewline;
+        this.trainOnNewline = trainOnNewline;
         this.start = tokenizer.encode(ChatTemplate.START);
         this.end = tokenizer.encode(ChatTemplate.END);
         this.newline = tokenizer.encode("\n");
-        this.speaker = tokenizer.encode("assistant\n");
+        this.assistantHeader = tokenizer.encode("assistant\n");
     }
 
     @Override
     public Coded conversation(Talk talk, List<Boolean> trained, boolean whole, int limit) {
         List<CodedTurn> turns = new ArrayList<>();
         TokenList source = new TokenList();
-        boolean isAsked = false;
+        boolean seenQuestion = false;
         for (ChatMessage message : withSystem(talk)) {
-            isAsked |= ExampleReader.isQuestion(message);
-            if (!isAsked || !ExampleReader.isAnswer(message)) {
+            seenQuestion |= ExampleReader.isQuestion(message);
+            if (!seenQuestion || !ExampleReader.isAnswer(message)) {
                 read(source, message);
                 continue;
             }
-            int[] asked = source.add(start).add(speaker).take();
+            int[] prompt = source.add(start).add(assistantHeader).drain();
             TokenList target = source.add(texts.ids(message.text())).add(end);
-            if (learnsNewline) {
+            if (trainOnNewline) {
                 target.add(newline);
             }
-            turns.add(new CodedTurn(asked, target.take(), trained.get(turns.size())));
-            if (!learnsNewline) {
+            turns.add(new CodedTurn(prompt, target.drain(), trained.get(turns.size())));
+            if (!trainOnNewline) {
                 source.add(newline);
             }
         }
-        int[] rest = source.take();
+        int[] rest = source.drain();
         if (rest.length > 0) {
             turns.add(new CodedTurn(rest, new int[0]));
         }
@@ -74,7 +74,7 @@ final class ChatMlCoder implements ChatCoder {
     public Coded prompt(Talk talk) {
         TokenList ids = new TokenList();
         withSystem(talk).forEach(message -> read(ids, message));
-        return coded(List.of(new CodedTurn(ids.add(start).add(speaker).take(), new int[0])));
+        return coded(List.of(new CodedTurn(ids.add(start).add(assistantHeader).drain(), new int[0])));
     }
 
     private void read(TokenList ids, ChatMessage message) {

@@ -17,7 +17,7 @@ record CodedTurn(int[] source, int[] target, boolean trained) {
     static int[] joined(List<CodedTurn> turns) {
         TokenList ids = new TokenList();
         turns.forEach(turn -> ids.add(turn.source()).add(turn.target()));
-        return ids.take();
+        return ids.drain();
     }
 
     static int length(List<CodedTurn> turns) {

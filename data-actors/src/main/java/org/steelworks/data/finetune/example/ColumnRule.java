@@ -33,11 +33,11 @@ final class ColumnRule {
     private static final double MIN_FILLED = 0.95;
 
     /** A text is at least this many times as long as the values that are derived from it. */
-    private static final double LONGER = 2;
+    private static final double MIN_LENGTH_RATIO = 2;
 
     private record Column(String name, double meanLength, long distinct, boolean nested, boolean counts) {
         boolean is(Pattern names) {
-            return names.matcher(PlainKeys.plain(name)).matches();
+            return names.matcher(PlainKeys.normalize(name)).matches();
         }
     }
 
@@ -62,7 +62,7 @@ final class ColumnRule {
         List<Column> columns = informative(all);
         if (answer != null) {
             List<Column> others = columns.stream()
-                    .filter(column -> !PlainKeys.plain(column.name()).equals(PlainKeys.plain(answer)))
+                    .filter(column -> !PlainKeys.normalize(column.name()).equals(PlainKeys.normalize(answer)))
                     .toList();
             return new Roles(others.isEmpty() ? null : template(others), answer);
         }
@@ -89,7 +89,7 @@ final class ColumnRule {
     private static Roles byContent(List<Column> columns, int rows) {
         Column first = columns.get(0);
         List<Column> rest = columns.subList(1, columns.size());
-        if (rest.stream().allMatch(column -> LONGER * column.meanLength() <= first.meanLength())) {
+        if (rest.stream().allMatch(column -> MIN_LENGTH_RATIO * column.meanLength() <= first.meanLength())) {
             return new Roles(template(List.of(first)), template(rest));
         }
         Column last = columns.get(columns.size() - 1);

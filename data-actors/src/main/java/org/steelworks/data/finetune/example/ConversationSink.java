@@ -10,27 +10,27 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /** Writes conversations as training rows, either one per row or packed. */
 final class ConversationSink implements RowSink {
-    private final SetPlace place;
+    private final SetPlace destination;
     private final int length;
     private final RowFolder folder;
     private final RowPacker packer;
     private long examples;
-    private long learnt;
+    private long lossTokens;
 
     /**
-     * @param longest the maximum number of tokens per example
+     * @param maxTokens the maximum number of tokens per example
      * @param packed whether several examples share a row
      */
-    ConversationSink(SetPlace place, int longest, boolean packed) throws IOException {
-        this.place = place;
-        this.length = length(longest);
-        this.folder = new RowFolder(place.folder(), place.tokenizer(), length, MarkedToken.padding(place.pad()));
-        this.packer = packed ? new RowPacker(longest) : null;
+    ConversationSink(SetPlace destination, int maxTokens, boolean packed) throws IOException {
+        this.destination = destination;
+        this.length = length(maxTokens);
+        this.folder = new RowFolder(destination.folder(), destination.tokenizer(), length, MarkedToken.padding(destination.pad()));
+        this.packer = packed ? new RowPacker(maxTokens) : null;
     }
 
     /** Returns the row length, which has one extra position because targets are shifted by one token. */
-    static int length(int longest) {
-        return longest + 1;
+    static int length(int maxTokens) {
+        return maxTokens + 1;
     }
 
     @Override
@@ -42,7 +42,7 @@ final class ConversationSink implements RowSink {
 
     private void add(int[] tokens, SourceFile.Source source) throws IOException {
         examples++;
-        learnt += ExampleCoder.learnt(tokens);
+        lossTokens += ExampleCoder.countLossTokens(tokens);
         if (packer == null) {
             write(new RowPacker.Row(tokens, List.of(source)));
             return;
@@ -54,7 +54,7 @@ final class ConversationSink implements RowSink {
     }
 
     private void write(RowPacker.Row row) throws IOException {
-        folder.add(padded(row.tokens(), length, place.pad()), row.sources());
+        folder.add(padded(row.tokens(), length, destination.pad()), row.sources());
     }
 
     static int[] padded(int[] tokens, int length, int pad) {
@@ -71,12 +71,12 @@ final class ConversationSink implements RowSink {
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         if (packer != null) {
-            for (RowPacker.Row row : packer.rest()) {
+            for (RowPacker.Row row : packer.flush()) {
                 write(row);
             }
         }
         folder.publish(tokenizer);
-        return new RowsReport.RowSet(place.name(), place.weight(), folder.rows(), examples, learnt);
+        return new RowsReport.RowSet(destination.name(), destination.weight(), folder.rows(), examples, lossTokens);
     }
 
     @Override

@@ -30,46 +30,46 @@ final class CutRule {
      */
     static List<CodedTurn> cut(List<CodedTurn> turns, int length, boolean lastFirst) {
         List<CodedTurn> kept = new ArrayList<>();
-        int room = length;
-        for (int i = 0; i < turns.size() && room > 0; i++) {
-            CodedTurn cut = cut(turns.get(lastFirst ? turns.size() - 1 - i : i), room);
+        int budget = length;
+        for (int i = 0; i < turns.size() && budget > 0; i++) {
+            CodedTurn cut = cut(turns.get(lastFirst ? turns.size() - 1 - i : i), budget);
             kept.add(lastFirst ? 0 : i, cut);
-            room -= cut.length();
+            budget -= cut.length();
         }
         return kept;
     }
 
-    private static CodedTurn cut(CodedTurn turn, int room) {
-        int target = target(turn.source().length, turn.target().length, room);
+    private static CodedTurn cut(CodedTurn turn, int budget) {
+        int target = target(turn.source().length, turn.target().length, budget);
         return new CodedTurn(
-                first(turn.source(), source(turn.source().length, target, room)),
-                first(turn.target(), target),
+                prefix(turn.source(), source(turn.source().length, target, budget)),
+                prefix(turn.target(), target),
                 turn.trained());
     }
 
     /**
      * Truncates a preference pair so that both sides keep the same prompt, whose length depends on the longer answer.
      */
-    static List<CodedTurn> pair(CodedTurn chosen, CodedTurn rejected, int room) {
-        int target = target(chosen.source().length, Math.max(chosen.target().length, rejected.target().length), room);
-        int[] source = first(chosen.source(), source(chosen.source().length, target, room));
+    static List<CodedTurn> pair(CodedTurn chosen, CodedTurn rejected, int budget) {
+        int target = target(chosen.source().length, Math.max(chosen.target().length, rejected.target().length), budget);
+        int[] source = prefix(chosen.source(), source(chosen.source().length, target, budget));
         return List.of(
-                new CodedTurn(source, first(chosen.target(), target)),
-                new CodedTurn(source, first(rejected.target(), target)));
+                new CodedTurn(source, prefix(chosen.target(), target)),
+                new CodedTurn(source, prefix(rejected.target(), target)));
     }
 
     /** Returns the number of answer tokens to keep. */
-    static int target(int source, int target, int room) {
-        int most;
-        if (2L * target < room) {
-            most = room;
-        } else if (2L * source < room) {
-            most = room - source;
+    static int target(int source, int target, int budget) {
+        int maxTarget;
+        if (2L * target < budget) {
+            maxTarget = budget;
+        } else if (2L * source < budget) {
+            maxTarget = budget - source;
         } else {
             // Keep this order of operations. Another order rounds some lengths differently.
-            most = (int) (room * ((double) target / (source + target)));
+            maxTarget = (int) (budget * ((double) target / (source + target)));
         }
-        return Math.min(most, target);
+        return Math.min(maxTarget, target);
     }
 
     /**
@@ -77,11 +77,11 @@ final class CutRule {
      *
      * @param target the number of answer tokens kept
      */
-    static int source(int source, int target, int room) {
-        return Math.min(source, Math.max(0, room - target));
+    static int source(int source, int target, int budget) {
+        return Math.min(source, Math.max(0, budget - target));
     }
 
-    private static int[] first(int[] ids, int count) {
+    private static int[] prefix(int[] ids, int count) {
         return ids.length <= count ? ids : Arrays.copyOf(ids, count);
     }
 }

@@ -90,9 +90,9 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
 
     /** Questions without answers and damaged conversations are not documents. */
     private static boolean isFaulty(List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> named) {
-        boolean asks = Turns.QUESTIONS.contains(PlainKeys.plain(roles.prompt()));
+        boolean isQuestionColumn = Turns.QUESTIONS.contains(PlainKeys.normalize(roles.prompt()));
         return named.isEmpty()
-                && ((roles.answer() == null && asks)
+                && ((roles.answer() == null && isQuestionColumn)
                         || PlainKeys.of(rows.get(0)).hasAny(Turns.LISTS));
     }
 
@@ -127,7 +127,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
             documents.forEach(texts, (bytes, total) -> {});
             return documents.rejected();
         }
-        AtomicLong without = new AtomicLong();
+        AtomicLong withoutText = new AtomicLong();
         ExamplesSpec spec = spec();
         for (Path file : files(spec)) {
             ExampleFiles.open(spec, file).forEach(line -> {
@@ -136,13 +136,13 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                         ? ""
                         : row.path(fields.get(FieldRole.PROMPT)).asText("");
                 if (text.isBlank()) {
-                    without.incrementAndGet();
+                    withoutText.incrementAndGet();
                 } else {
                     texts.accept(text);
                 }
             });
         }
-        return without.get();
+        return withoutText.get();
     }
 
     /** The content of most rows, if the reader of the usual formats accepts them. */
@@ -159,7 +159,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         int valid = counts.values().stream().mapToInt(Integer::intValue).sum();
         return counts.entrySet().stream()
                 .max(Map.Entry.comparingByValue())
-                .filter(most -> 2 * valid > lines.size())
+                .filter(commonest -> 2 * valid > lines.size())
                 .map(Map.Entry::getKey);
     }
 

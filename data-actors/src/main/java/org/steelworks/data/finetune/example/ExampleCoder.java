@@ -43,7 +43,7 @@ final class ExampleCoder {
     private final ChatCoder chat;
     private final AnswerKeyRule answers;
     private final Learn learn;
-    private final int longest;
+    private final int maxTokens;
     private final TooLong tooLong;
     private final boolean needsAnswer;
 
@@ -67,7 +67,7 @@ final class ExampleCoder {
         this.chat = chat;
         this.answers = request.answers();
         this.learn = learn;
-        this.longest = kind == RunKind.GRPO ? request.objective().grpo().promptTokens() : request.sequenceLength();
+        this.maxTokens = kind == RunKind.GRPO ? request.objective().grpo().promptTokens() : request.sequenceLength();
         this.tooLong = request.examples().tooLong();
         this.needsAnswer =
                 kind == RunKind.GRPO && request.objective().grpo().command().isEmpty();
@@ -130,7 +130,7 @@ final class ExampleCoder {
     private Coded encode(Talk talk, List<Boolean> trained) {
         return learn == Learn.LAST_ANSWER
                 ? lastAnswer(talk)
-                : chat.conversation(talk, trained, learn == Learn.ALL, longest);
+                : chat.conversation(talk, trained, learn == Learn.ALL, maxTokens);
     }
 
     private Coded lastAnswer(Talk talk) {
@@ -140,7 +140,7 @@ final class ExampleCoder {
             throw new RefusedConversation("no question comes before the answer");
         }
         trained.set(trained.size() - 1, true);
-        return chat.conversation(talk, trained, true, longest);
+        return chat.conversation(talk, trained, true, maxTokens);
     }
 
     private Outcome conversation(Row row, Example.Answers example, Coded coded) {
@@ -150,11 +150,11 @@ final class ExampleCoder {
         if (coded.omitsText()) {
             notes.add(Outcome.Note.OMITTED);
         }
-        if (length > longest) {
+        if (length > maxTokens) {
             samples = switch (tooLong) {
                 case DROP -> List.of();
                 case CUT -> cut(example);
-                case LLAMA_FACTORY -> CutRule.samples(samples, longest, learn == Learn.LAST_ANSWER);
+                case LLAMA_FACTORY -> CutRule.samples(samples, maxTokens, learn == Learn.LAST_ANSWER);
             };
             notes.add(Outcome.Note.CUT);
         }
@@ -163,7 +163,7 @@ final class ExampleCoder {
         }
         List<List<int[]>> rows = samples.stream()
                 .map(this::markedTurns)
-                .filter(tokens -> learnt(tokens) > 0)
+                .filter(tokens -> countLossTokens(tokens) > 0)
                 .map(tokens -> List.of(tokens))
                 .toList();
         if (rows.size() > 1) {
@@ -191,7 +191,7 @@ final class ExampleCoder {
         Talk talk = example.talk();
         Function<List<ChatMessage>, Coded> encoder = messages -> encode(talk.with(messages), example.trained());
         TextCut cut = new TextCut(
-                tokenizer, longest, messages -> encoder.apply(messages).length());
+                tokenizer, maxTokens, messages -> encoder.apply(messages).length());
         return (learn == Learn.LAST_ANSWER ? cut.keepingEnd(talk.messages()) : cut.keepingStart(talk.messages()))
                 .map(encoder)
                 .map(Coded::samples)
@@ -208,21 +208,21 @@ final class ExampleCoder {
         return tokens;
     }
 
-    private static int mark(int[] tokens, int from, int[] ids, boolean learnt) {
+    private static int mark(int[] tokens, int from, int[] ids, boolean hasLoss) {
         int at = from;
         for (int id : ids) {
-            tokens[at++] = learnt ? MarkedToken.learnt(id) : MarkedToken.read(id);
+            tokens[at++] = hasLoss ? MarkedToken.target(id) : MarkedToken.read(id);
         }
         return at;
     }
 
     /** Counts the tokens with a loss. The first token is excluded, since nothing predicts it. */
-    static int learnt(int[] tokens) {
-        int learnt = 0;
+    static int countLossTokens(int[] tokens) {
+        int count = 0;
         for (int i = 1; i < tokens.length; i++) {
-            learnt += MarkedToken.isLearnt(tokens[i]) ? 1 : 0;
+            count += MarkedToken.isTarget(tokens[i]) ? 1 : 0;
         }
-        return learnt;
+        return count;
     }
 
     private Outcome pair(Row row, Example.Pair pair, List<CodedTurn> uncut) {
@@ -235,31 +235,31 @@ final class ExampleCoder {
         List<ChatMessage> all =
                 with(with(pair.talk(), pair.chosen()), pair.rejected()).messages();
         List<CodedTurn> sides = uncut;
-        int length = longer(sides);
-        if (length > longest) {
-            TextCut cut = new TextCut(tokenizer, longest, messages -> longer(sides(pair.talk(), messages)));
+        int length = maxLength(sides);
+        if (length > maxTokens) {
+            TextCut cut = new TextCut(tokenizer, maxTokens, messages -> maxLength(sides(pair.talk(), messages)));
             sides = switch (tooLong) {
                 case DROP -> List.of();
                 case CUT ->
                     cut.keepingEnd(all).map(kept -> sides(pair.talk(), kept)).orElse(List.of());
-                case LLAMA_FACTORY -> CutRule.pair(sides.get(0), sides.get(1), longest);
+                case LLAMA_FACTORY -> CutRule.pair(sides.get(0), sides.get(1), maxTokens);
             };
         }
         if (sides.isEmpty()) {
             return row.leftOut(Outcome.Cause.TOO_LONG, length);
         }
-        int[] better = marked(sides.get(0));
-        int[] worse = marked(sides.get(1));
-        if (learnt(better) == 0 || learnt(worse) == 0) {
+        int[] chosenTokens = marked(sides.get(0));
+        int[] rejectedTokens = marked(sides.get(1));
+        if (countLossTokens(chosenTokens) == 0 || countLossTokens(rejectedTokens) == 0) {
             return row.leftOut(Outcome.Cause.NOTHING_LEARNT, length);
         }
-        return Arrays.equals(better, worse)
+        return Arrays.equals(chosenTokens, rejectedTokens)
                 ? row.leftOut(Outcome.Cause.EQUAL_ANSWERS, length)
                 : row.used(
-                        List.of(List.of(better, worse)),
+                        List.of(List.of(chosenTokens, rejectedTokens)),
                         null,
                         length,
-                        length > longest ? List.of(Outcome.Note.CUT) : List.of());
+                        length > maxTokens ? List.of(Outcome.Note.CUT) : List.of());
     }
 
     /** @param messages a prompt, the chosen answer and the rejected answer */
@@ -271,7 +271,7 @@ final class ExampleCoder {
                 .toList();
     }
 
-    private static int longer(List<CodedTurn> sides) {
+    private static int maxLength(List<CodedTurn> sides) {
         return Math.max(sides.get(0).length(), sides.get(1).length());
     }
 
@@ -293,7 +293,7 @@ final class ExampleCoder {
             source.add(turn.source()).add(turn.target());
         }
         return new CodedTurn(
-                source.add(turns.get(last).source()).take(), turns.get(last).target());
+                source.add(turns.get(last).source()).drain(), turns.get(last).target());
     }
 
     private static int[] marked(CodedTurn turn) {
@@ -321,7 +321,7 @@ final class ExampleCoder {
         }
 
         String json = answers.stored(fields).toString();
-        if (tokens.length > longest) {
+        if (tokens.length > maxTokens) {
             return row.leftOut(Outcome.Cause.LONG_PROMPT, tokens.length);
         }
         return json.getBytes(StandardCharsets.UTF_8).length > MAX_ROW_BYTES

@@ -89,8 +89,8 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
                             ? ": the folder has no train split; name a file to train on it"
                             : ": no file there ends in .jsonl, .json, .parquet, .arrow, .xlsx, .csv or .tsv (compressed or"
                                     + " not); name the folder that holds the examples")
-                    + skipped.told().stream().map(note -> ". " + note).collect(Collectors.joining()));
+                    + skipped.summarize().stream().map(note -> ". " + note).collect(Collectors.joining()));
         }
-        return new ExampleFiles(source, files, skipped.told());
+        return new ExampleFiles(source, files, skipped.summarize());
     }
 }

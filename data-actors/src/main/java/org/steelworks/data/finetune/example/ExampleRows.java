@@ -28,7 +28,7 @@ public final class ExampleRows {
     private final boolean joined;
 
     /** Sources that yielded no usable example. */
-    private final List<ExamplesSpec.Source> empty = new ArrayList<>();
+    private final List<ExamplesSpec.Source> emptySources = new ArrayList<>();
 
     private final ExampleTally tally = new ExampleTally();
     private final List<Part> parts = new ArrayList<>();
@@ -117,43 +117,43 @@ public final class ExampleRows {
         ExampleStream stream = ExampleStream.encoding(request, tokenizer, threads);
         List<ExampleFiles> trainFiles = ExampleFiles.train(spec);
         List<ExampleFiles> validationFiles = ExampleFiles.validation(spec);
-        try (SetAsideFile aside = new SetAsideFile(out)) {
+        try (SetAsideFile rejects = new SetAsideFile(out)) {
             for (int i = 0; i < spec.train().size(); i++) {
                 ExamplesSpec.Source source = spec.train().get(i);
                 RowSink train = joined && i > 0 ? parts.get(0).sink() : sink(source, true, i);
                 RowSink heldOut = spec.validationShare() > 0 ? sink(source, false, i) : train;
-                read(stream, trainFiles.get(i), aside, train, heldOut);
+                read(stream, trainFiles.get(i), rejects, train, heldOut);
             }
             for (int i = 0; i < validationFiles.size(); i++) {
                 ExamplesSpec.Source source = validationFiles.get(i).source();
                 RowSink sink = sink(source, false, i);
-                read(stream, validationFiles.get(i), aside, sink, sink);
+                read(stream, validationFiles.get(i), rejects, sink, sink);
             }
             ExampleCounts counts = tally.counts();
             String unknown = RefusalRule.unknownColumn(spec.fields(), counts.input());
             if (!unknown.isEmpty()) {
                 throw new IOException(unknown);
             }
-            String problem = new RefusalRule(spec.maxBad(), counts, aside.first()).problem();
+            String problem = new RefusalRule(spec.maxBad(), counts, rejects.first()).problem();
             if (!problem.isEmpty()) {
-                throw new IOException(problem + ". All are in " + aside.file() + "; repair them"
+                throw new IOException(problem + ". All are in " + rejects.file() + "; repair them"
                         + (counts.used() == 0 ? "" : ", or raise data.max_bad"));
             }
-            checkSides(counts, aside.first());
+            checkSplitsNotEmpty(counts, rejects.first());
             return new RowsReport(sampleLength(), publish(true), publish(false), counts);
         }
     }
 
     private RowSink sink(ExamplesSpec.Source source, boolean isTrain, int number) throws IOException {
         String name = (isTrain ? "train-" : "validation-") + (number + 1);
-        SetPlace place = SetPlace.of(out, name, source.weight(), request.tokenizer(), tokenizer);
+        SetPlace destination = SetPlace.of(out, name, source.weight(), request.tokenizer(), tokenizer);
         RowSink sink =
                 switch (request.objective().kind()) {
-                    case DPO -> new PairSink(place, request.sequenceLength(), reference);
-                    case GRPO -> new PromptSink(place);
+                    case DPO -> new PairSink(destination, request.sequenceLength(), reference);
+                    case GRPO -> new PromptSink(destination);
                     default ->
                         new ConversationSink(
-                                place,
+                                destination,
                                 request.sequenceLength(),
                                 request.examples().packed());
                 };
@@ -161,7 +161,7 @@ public final class ExampleRows {
         return sink;
     }
 
-    private void read(ExampleStream stream, ExampleFiles files, SetAsideFile aside, RowSink train, RowSink heldOut)
+    private void read(ExampleStream stream, ExampleFiles files, SetAsideFile rejects, RowSink train, RowSink heldOut)
             throws IOException {
         double share = request.examples().validationShare();
         long before = train.examples();
@@ -171,13 +171,13 @@ public final class ExampleRows {
                         .add(example, new SourceFile.Source(name(files, file), example.line()));
             } else if (outcome instanceof Outcome.SetAside row) {
                 if (row.isFatal()) {
-                    throw new IOException(SetAsideFile.place(file, row));
+                    throw new IOException(SetAsideFile.describe(file, row));
                 }
-                aside.add(file, row);
+                rejects.add(file, row);
             }
         });
         if (train.examples() == before) {
-            empty.add(files.source());
+            emptySources.add(files.source());
         }
     }
 
@@ -186,15 +186,15 @@ public final class ExampleRows {
      * location.
      */
     private static String name(ExampleFiles files, RowFile file) {
-        Path above = Path.of(files.source().path()).getParent();
-        return (above != null && file.path().startsWith(above) ? above.relativize(file.path()) : file.path())
+        Path parent = Path.of(files.source().path()).getParent();
+        return (parent != null && file.path().startsWith(parent) ? parent.relativize(file.path()) : file.path())
                 .toString();
     }
 
     /** Checks that every source yielded examples, and that a requested validation split is not empty. */
-    private void checkSides(ExampleCounts counts, String first) throws IOException {
-        if (!empty.isEmpty()) {
-            throw new IOException(empty.get(0).path() + ": no example is left of it. "
+    private void checkSplitsNotEmpty(ExampleCounts counts, String first) throws IOException {
+        if (!emptySources.isEmpty()) {
+            throw new IOException(emptySources.get(0).path() + ": no example is left of it. "
                     + String.join("; ", counts.lines()) + (first.isEmpty() ? "" : ". The first bad row: " + first));
         }
         boolean isAnyHeldOut =
@@ -210,7 +210,7 @@ public final class ExampleRows {
         return request.objective().kind() == RunKind.DPO
                 ? PairSample.length(row)
                 : parts.stream()
-                        .mapToInt(part -> part.sink() instanceof PromptSink prompts ? prompts.longest() : row)
+                        .mapToInt(part -> part.sink() instanceof PromptSink prompts ? prompts.maxSampleLength() : row)
                         .max()
                         .orElse(row);
     }

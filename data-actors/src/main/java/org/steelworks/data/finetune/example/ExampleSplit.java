@@ -167,7 +167,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             });
             tally.add(file.path().getFileName().toString(), file.path(), outcome);
             if (outcome instanceof Outcome.SetAside row && firstInvalid.isEmpty()) {
-                firstInvalid = InputReport.visible(SetAsideFile.place(file, row));
+                firstInvalid = InputReport.visible(SetAsideFile.describe(file, row));
             }
             for (Example example : usable) {
                 add(example, line);
@@ -183,8 +183,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             // unlike QuestionHash, this tells apart rows that differ in letter case
             byte[] content = (String.join("\0", prompt, question.answer(), rejected) + context(example))
                     .getBytes(StandardCharsets.UTF_8);
-            long whole = UUID.nameUUIDFromBytes(content).getLeastSignificantBits();
-            if (rows.containsKey(whole)) {
+            long contentHash = UUID.nameUUIDFromBytes(content).getLeastSignificantBits();
+            if (rows.containsKey(contentHash)) {
                 duplicates++;
                 return;
             }
@@ -200,11 +200,11 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                     .object();
             ByteBuffer bytes = StandardCharsets.UTF_8.encode(row + "\n");
             rows.put(
-                    whole,
+                    contentHash,
                     new HoldOutRule.Row(
                             ExampleCoder.question(example.talk()),
                             QuestionHash.of(prompt),
-                            whole,
+                            contentHash,
                             spool.position(),
                             bytes.remaining()));
             while (bytes.hasRemaining()) {

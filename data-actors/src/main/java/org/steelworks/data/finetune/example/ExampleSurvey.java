@@ -22,7 +22,7 @@ import org.steelworks.data.read.record.RawLine;
  */
 public record ExampleSurvey(InputReport input, long rows, boolean complete, long invalid, String problem) {
     /** The minimum number of rows read from each path, even after the time limit. */
-    private static final int LEAST_ROWS = 256;
+    private static final int MIN_ROWS = 256;
 
     /** Ends the reading of a source. */
     private static final class TimeUp extends IOException {
@@ -32,10 +32,10 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
     /**
      * Reads rows until the time is used up. Each path of the recipe gets an equal share of it.
      *
-     * @param opening receives each file before it is read
+     * @param onOpen receives each file before it is read
      */
     public static ExampleSurvey of(
-            ExamplesSpec spec, RunKind kind, AnswerKeyRule answers, Duration time, Consumer<Path> opening) {
+            ExamplesSpec spec, RunKind kind, AnswerKeyRule answers, Duration time, Consumer<Path> onOpen) {
         RowReader reader = new RowReader(spec, kind, answers);
         ExampleStream stream = new ExampleStream(spec, learn -> line -> outcome(reader, line), 1);
         ExampleTally tally = new ExampleTally();
@@ -45,7 +45,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             List<ExampleFiles> sources = new ArrayList<>(ExampleFiles.train(spec));
             sources.addAll(ExampleFiles.validation(spec));
             for (ExampleFiles files : sources) {
-                complete &= read(stream, files, tally, time.dividedBy(sources.size()), problem, opening);
+                complete &= read(stream, files, tally, time.dividedBy(sources.size()), problem, onOpen);
             }
         } catch (IOException e) {
             return new ExampleSurvey(tally.counts().input(), tally.counts().rows(), false, 0, e.getMessage());
@@ -61,19 +61,19 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             ExampleTally tally,
             Duration time,
             StringBuilder problem,
-            Consumer<Path> opening)
+            Consumer<Path> onOpen)
             throws IOException {
         long end = System.nanoTime() + time.toNanos();
         AtomicLong rows = new AtomicLong();
         try {
             files.notes().forEach(tally::note);
             for (Path path : files.paths()) {
-                opening.accept(path);
+                onOpen.accept(path);
                 stream.forEach(new ExampleFiles(files.source(), List.of(path), List.of()), tally, (file, outcome) -> {
                     if (outcome instanceof Outcome.SetAside row && problem.isEmpty()) {
-                        problem.append(SetAsideFile.place(file, row));
+                        problem.append(SetAsideFile.describe(file, row));
                     }
-                    if (rows.incrementAndGet() >= LEAST_ROWS && System.nanoTime() - end > 0) {
+                    if (rows.incrementAndGet() >= MIN_ROWS && System.nanoTime() - end > 0) {
                         throw new TimeUp();
                     }
                 });

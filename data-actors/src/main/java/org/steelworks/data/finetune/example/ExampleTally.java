@@ -25,10 +25,10 @@ final class ExampleTally {
             used++;
             format(file, row.format());
             lengths.add(row.length());
-            row.notes().forEach(note -> notes.merge(note.words(), 1L, Long::sum));
+            row.notes().forEach(note -> notes.merge(note.description(), 1L, Long::sum));
         } else if (outcome instanceof Outcome.LeftOut row) {
             format(file, row.format());
-            leftOut.merge(row.cause().words(), 1L, Long::sum);
+            leftOut.merge(row.cause().description(), 1L, Long::sum);
             if (row.length() > 0) {
                 lengths.add(row.length());
             }
@@ -54,7 +54,7 @@ final class ExampleTally {
                 leftOut,
                 setAside,
                 notes,
-                new ExampleCounts.Lengths(lengths.within(0.5), lengths.within(0.95), lengths.longest()),
+                new ExampleCounts.Lengths(lengths.quantile(0.5), lengths.quantile(0.95), lengths.maxLength()),
                 input.report());
     }
 }

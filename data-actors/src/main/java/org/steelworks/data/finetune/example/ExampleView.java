@@ -47,17 +47,17 @@ public final class ExampleView {
         return tally.counts();
     }
 
-    private void read(ExampleStream stream, ExampleFiles files, double heldOut, Viewer viewer) throws IOException {
+    private void read(ExampleStream stream, ExampleFiles files, double heldOutShare, Viewer viewer) throws IOException {
         stream.forEach(files, tally, (file, outcome) -> {
             if (outcome instanceof Outcome.Used example) {
-                boolean isTrain = !QuestionHash.isHeldOut(example.question(), heldOut);
+                boolean isTrain = !QuestionHash.isHeldOut(example.question(), heldOutShare);
                 for (List<int[]> rows : example.samples()) {
                     viewer.example(new Shown(isTrain, file.path(), example.line(), rows, example.fields()));
                 }
             } else if (outcome instanceof Outcome.SetAside row) {
-                String place = SetAsideFile.place(file, row);
-                firstBad = firstBad.isEmpty() ? place : firstBad;
-                fatal = fatal.isEmpty() && row.isFatal() ? place : fatal;
+                String description = SetAsideFile.describe(file, row);
+                firstBad = firstBad.isEmpty() ? description : firstBad;
+                fatal = fatal.isEmpty() && row.isFatal() ? description : fatal;
             }
         });
     }

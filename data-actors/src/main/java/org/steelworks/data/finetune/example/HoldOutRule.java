@@ -24,9 +24,9 @@ final class HoldOutRule {
      *
      * @param question the hash of the first question
      * @param prompt the hash of all messages before the last answer
-     * @param whole the hash of the whole example
+     * @param contentHash the hash of the whole example
      */
-    record Row(long question, long prompt, long whole, long offset, int bytes) {}
+    record Row(long question, long prompt, long contentHash, long offset, int bytes) {}
 
     /** The shuffled training and held-out examples, and the number of distinct prompts. */
     record Sides(List<Row> train, List<Row> heldOut, int prompts) {}
@@ -46,11 +46,11 @@ final class HoldOutRule {
         int taken = 0;
         for (List<Row> group : groups.values()) {
             // a very frequent question would take too much away from training
-            boolean holds = taken < wanted && group.size() <= Math.max(1, rows.size() / MIN_EXAMPLES);
-            (holds ? heldOut : train).addAll(group);
-            taken += holds ? 1 : 0;
+            boolean holdOut = taken < wanted && group.size() <= Math.max(1, rows.size() / MIN_EXAMPLES);
+            (holdOut ? heldOut : train).addAll(group);
+            taken += holdOut ? 1 : 0;
         }
-        train.sort(Comparator.comparingLong(Row::whole));
+        train.sort(Comparator.comparingLong(Row::contentHash));
         return new Sides(train, heldOut, groups.size());
     }
 

@@ -6,7 +6,7 @@ import java.util.Arrays;
 final class LengthCounts {
     private long[] byLength = new long[1024];
     private long count;
-    private int longest;
+    private int maxLength;
 
     void add(int length) {
         if (length >= byLength.length) {
@@ -14,23 +14,23 @@ final class LengthCounts {
         }
         byLength[length]++;
         count++;
-        longest = Math.max(longest, length);
+        maxLength = Math.max(maxLength, length);
     }
 
-    int longest() {
-        return longest;
+    int maxLength() {
+        return maxLength;
     }
 
     /** Returns the given quantile of the lengths, or 0 if there are no examples. */
-    int within(double share) {
+    int quantile(double share) {
         long wanted = (long) Math.ceil(share * count);
         long seen = 0;
-        for (int length = 0; length <= longest; length++) {
+        for (int length = 0; length <= maxLength; length++) {
             seen += byLength[length];
             if (seen >= wanted) {
                 return length;
             }
         }
-        return longest;
+        return maxLength;
     }
 }

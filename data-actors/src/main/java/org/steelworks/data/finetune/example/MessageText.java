@@ -8,16 +8,16 @@ import org.steelworks.text.tokens.Tokenizer;
 final class MessageText {
     private final Tokenizer tokenizer;
     private final SpelledTokens special;
-    private final boolean takesTokens;
+    private final boolean parseSpecialTokens;
 
-    /** @param takesTokens whether special tokens in a text are encoded as such, rather than as plain text */
-    MessageText(Tokenizer tokenizer, Collection<String> special, boolean takesTokens) {
+    /** @param parseSpecialTokens whether special tokens in a text are encoded as such, rather than as plain text */
+    MessageText(Tokenizer tokenizer, Collection<String> special, boolean parseSpecialTokens) {
         this.tokenizer = tokenizer;
         this.special = new SpelledTokens(special);
-        this.takesTokens = takesTokens;
+        this.parseSpecialTokens = parseSpecialTokens;
     }
 
     int[] ids(String text) {
-        return takesTokens || !special.areIn(text) ? tokenizer.encode(text) : tokenizer.encodeLiterally(text);
+        return parseSpecialTokens || !special.occurIn(text) ? tokenizer.encode(text) : tokenizer.encodeLiterally(text);
     }
 }

@@ -54,7 +54,7 @@ sealed interface Outcome {
     record SetAside(long line, String cause, String field, String problem, String expected, String excerpt)
             implements Outcome {
         SetAside(long line, WrongTurn wrong, String excerpt) {
-            this(line, wrong.kind().words(), wrong.field(), wrong.getMessage(), wrong.expected(), excerpt);
+            this(line, wrong.kind().description(), wrong.field(), wrong.getMessage(), wrong.expected(), excerpt);
         }
 
         /** Whether the fault is in the run's reward or template, so that skipping such rows would hide it. */
@@ -73,14 +73,14 @@ sealed interface Outcome {
         LONG_PROMPT("prompt longer than grpo.prompt_tokens"),
         LONG_ROW("row longer than " + ExampleCoder.MAX_ROW_BYTES + " bytes");
 
-        private final String words;
+        private final String description;
 
-        Cause(String words) {
-            this.words = words;
+        Cause(String description) {
+            this.description = description;
         }
 
-        String words() {
-            return words;
+        String description() {
+            return description;
         }
     }
 
@@ -93,14 +93,14 @@ sealed interface Outcome {
         UNASKED("begins with an answer, which is only read"),
         UNANSWERED("ends with a question, which is left out");
 
-        private final String words;
+        private final String description;
 
-        Note(String words) {
-            this.words = words;
+        Note(String description) {
+            this.description = description;
         }
 
-        String words() {
-            return words;
+        String description() {
+            return description;
         }
     }
 }

@@ -16,26 +16,26 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 final class PairSink implements RowSink {
     /** The number of pairs per call to the reference model. */
-    private static final int TOGETHER = 8;
+    private static final int SCORING_BATCH_SIZE = 8;
 
-    private final SetPlace place;
-    private final int row;
+    private final SetPlace destination;
+    private final int rowLength;
     private final RowScorer reference;
     private final RowSpool spool;
-    private long learnt;
+    private long lossTokens;
 
-    /** @param longest the maximum number of tokens in a prompt plus one answer */
-    PairSink(SetPlace place, int longest, RowScorer reference) throws IOException {
-        this.place = place;
-        this.row = ConversationSink.length(longest);
+    /** @param maxTokens the maximum number of tokens in a prompt plus one answer */
+    PairSink(SetPlace destination, int maxTokens, RowScorer reference) throws IOException {
+        this.destination = destination;
+        this.rowLength = ConversationSink.length(maxTokens);
         this.reference = reference;
-        this.spool = new RowSpool(place.out().resolve(place.name() + ".pairs"));
+        this.spool = new RowSpool(destination.out().resolve(destination.name() + ".pairs"));
     }
 
     @Override
     public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
         spool.add(example, source);
-        example.samples().get(0).forEach(tokens -> learnt += ExampleCoder.learnt(tokens));
+        example.samples().get(0).forEach(tokens -> lossTokens += ExampleCoder.countLossTokens(tokens));
     }
 
     @Override
@@ -46,21 +46,21 @@ final class PairSink implements RowSink {
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         try (RowFolder folder =
-                new RowFolder(place.folder(), place.tokenizer(), sampleLength, MarkedToken.padding(place.pad()))) {
+                new RowFolder(destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.pad()))) {
             List<int[]> group = new ArrayList<>();
             List<SourceFile.Source> sources = new ArrayList<>();
             spool.forEach((rows, fields, source) -> {
                 sources.add(source);
                 group.add(PairSample.of(
-                        ConversationSink.padded(rows[0], row, place.pad()),
-                        ConversationSink.padded(rows[1], row, place.pad())));
-                if (group.size() == TOGETHER) {
+                        ConversationSink.padded(rows[0], rowLength, destination.pad()),
+                        ConversationSink.padded(rows[1], rowLength, destination.pad())));
+                if (group.size() == SCORING_BATCH_SIZE) {
                     write(group, sources, folder);
                 }
             });
             write(group, sources, folder);
             folder.publish(tokenizer);
-            return new RowsReport.RowSet(place.name(), place.weight(), folder.rows(), folder.rows(), learnt);
+            return new RowsReport.RowSet(destination.name(), destination.weight(), folder.rows(), folder.rows(), lossTokens);
         }
     }
 
@@ -68,13 +68,13 @@ final class PairSink implements RowSink {
         if (group.isEmpty()) {
             return;
         }
-        int[] rows = new int[2 * row * group.size()];
+        int[] rows = new int[2 * rowLength * group.size()];
         for (int i = 0; i < group.size(); i++) {
-            System.arraycopy(group.get(i), 0, rows, 2 * row * i, 2 * row);
+            System.arraycopy(group.get(i), 0, rows, 2 * rowLength * i, 2 * rowLength);
         }
         double[] sums = reference.score(rows, 2 * group.size());
         for (int i = 0; i < group.size(); i++) {
-            PairSample.keep(group.get(i), (float) sums[2 * i], (float) sums[2 * i + 1]);
+            PairSample.setReference(group.get(i), (float) sums[2 * i], (float) sums[2 * i + 1]);
             folder.add(group.get(i), List.of(sources.get(i)));
         }
         sources.clear();

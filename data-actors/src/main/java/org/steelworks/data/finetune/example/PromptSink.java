@@ -11,25 +11,25 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /** Writes reinforcement learning prompts together with their reward inputs. */
 final class PromptSink implements RowSink {
-    private final SetPlace place;
+    private final SetPlace destination;
     private final RowSpool spool;
-    private int longest;
+    private int maxSampleLength;
 
-    PromptSink(SetPlace place) throws IOException {
-        this.place = place;
-        this.spool = new RowSpool(place.out().resolve(place.name() + ".prompts"));
+    PromptSink(SetPlace destination) throws IOException {
+        this.destination = destination;
+        this.spool = new RowSpool(destination.out().resolve(destination.name() + ".prompts"));
     }
 
     @Override
     public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
         spool.add(example, source);
         int bytes = example.fields().getBytes(StandardCharsets.UTF_8).length;
-        longest = Math.max(longest, PromptSample.length(example.samples().get(0).get(0).length, bytes));
+        maxSampleLength = Math.max(maxSampleLength, PromptSample.length(example.samples().get(0).get(0).length, bytes));
     }
 
     /** The length of the longest sample, in ints. */
-    int longest() {
-        return longest;
+    int maxSampleLength() {
+        return maxSampleLength;
     }
 
     @Override
@@ -40,11 +40,11 @@ final class PromptSink implements RowSink {
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         try (RowFolder folder =
-                new RowFolder(place.folder(), place.tokenizer(), sampleLength, MarkedToken.padding(place.pad()))) {
+                new RowFolder(destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.pad()))) {
             spool.forEach((rows, fields, source) ->
                     folder.add(PromptSample.of(rows[0], fields, sampleLength), List.of(source)));
             folder.publish(tokenizer);
-            return new RowsReport.RowSet(place.name(), place.weight(), folder.rows(), folder.rows(), 0);
+            return new RowsReport.RowSet(destination.name(), destination.weight(), folder.rows(), folder.rows(), 0);
         }
     }
 

@@ -15,7 +15,7 @@ final class QuestionHash {
     /** Returns a non-negative hash that is stable across machines and runs. */
     static long of(String question) {
         try {
-            String plain = PlainKeys.plain(question.replaceAll("\\s+", " "));
+            String plain = PlainKeys.normalize(question.replaceAll("\\s+", " "));
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(plain.getBytes(StandardCharsets.UTF_8));
             return ByteBuffer.wrap(digest).getLong() & Long.MAX_VALUE;
         } catch (NoSuchAlgorithmException e) {

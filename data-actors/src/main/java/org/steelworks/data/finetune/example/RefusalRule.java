@@ -36,7 +36,7 @@ record RefusalRule(double maxBad, ExampleCounts counts, String first) {
     }
 
     private static String column(String path) {
-        return PlainKeys.plain(path.replaceFirst("(?s)[.\\[].*", ""));
+        return PlainKeys.normalize(path.replaceFirst("(?s)[.\\[].*", ""));
     }
 
     /** Returns why the dataset is rejected, or an empty string if it is accepted. */

@@ -47,18 +47,18 @@ public final class RowLengths {
     }
 
     static Sides sample(RowsRequest request, int maxExamples) throws IOException {
-        Sides sides = new Sides(new RowLengths(), new RowLengths());
+        Sides splits = new Sides(new RowLengths(), new RowLengths());
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             ExampleStream stream = ExampleStream.encoding(
                     request, tokenizer, Runtime.getRuntime().availableProcessors());
             for (ExampleFiles source : ExampleFiles.train(request.examples())) {
-                read(request, stream, source, request.examples().validationShare(), maxExamples, sides);
+                read(request, stream, source, request.examples().validationShare(), maxExamples, splits);
             }
             for (ExampleFiles source : ExampleFiles.validation(request.examples())) {
-                read(request, stream, source, 1, maxExamples, sides);
+                read(request, stream, source, 1, maxExamples, splits);
             }
         }
-        return sides;
+        return splits;
     }
 
     private static void read(
@@ -67,7 +67,7 @@ public final class RowLengths {
             ExampleFiles files,
             double heldOutShare,
             int maxExamples,
-            Sides sides)
+            Sides splits)
             throws IOException {
         List<Integer> train = new ArrayList<>();
         List<Integer> heldOut = new ArrayList<>();
@@ -87,7 +87,7 @@ public final class RowLengths {
                                         .max()
                                         .orElseThrow());
                         if (rows.size() == 2) {
-                            (held ? sides.validation : sides.train).addPair(rows.get(0), rows.get(1));
+                            (held ? splits.validation : splits.train).addPair(rows.get(0), rows.get(1));
                         }
                     }
                 }
@@ -96,13 +96,13 @@ public final class RowLengths {
             // the tally includes the row that ended the reading
             scale = (double) files.rows(request.examples(), Long.MAX_VALUE)
                     / (tally.counts().rows() - 1);
-            sides.train.complete &= heldOutShare == 1;
-            sides.validation.complete &= heldOutShare == 0;
+            splits.train.complete &= heldOutShare == 1;
+            splits.validation.complete &= heldOutShare == 0;
         }
         if (heldOutShare < 1) {
-            sides.train.add(rows(request, train), files.source(), scale);
+            splits.train.add(rows(request, train), files.source(), scale);
         }
-        sides.validation.add(rows(request, heldOut), files.source(), scale);
+        splits.validation.add(rows(request, heldOut), files.source(), scale);
     }
 
     private static List<Integer> rows(RowsRequest request, List<Integer> examples) {
@@ -117,7 +117,7 @@ public final class RowLengths {
                 rows.add(full.tokens().length);
             }
         }
-        packer.rest().forEach(row -> rows.add(row.tokens().length));
+        packer.flush().forEach(row -> rows.add(row.tokens().length));
         return rows;
     }
 
@@ -133,7 +133,7 @@ public final class RowLengths {
         int prompt = 0;
         while (prompt < Math.min(chosen.length, rejected.length)
                 && chosen[prompt] == rejected[prompt]
-                && !MarkedToken.isLearnt(chosen[prompt])) {
+                && !MarkedToken.isTarget(chosen[prompt])) {
             prompt++;
         }
         pairs++;
@@ -167,7 +167,7 @@ public final class RowLengths {
     }
 
     /** Returns the expected maximum length of {@code draws} random rows, or 0 if there are no rows. */
-    public double longestOf(double draws) {
+    public double expectedMaxLength(double draws) {
         double total =
                 weights.values().stream().mapToDouble(Double::doubleValue).sum();
         double cumulative = 0;

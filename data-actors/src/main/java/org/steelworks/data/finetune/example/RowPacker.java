@@ -11,7 +11,7 @@ import org.steelworks.data.shard.SourceFile;
  * input order.
  */
 final class RowPacker {
-    private static final int OPEN = 256;
+    private static final int MAX_OPEN_ROWS = 256;
 
     /** A row without padding, and the records of its examples. */
     @SuppressWarnings("ArrayRecordComponent")
@@ -31,7 +31,7 @@ final class RowPacker {
             sources.add(source);
             System.arraycopy(example, 0, tokens, used, example.length);
             // The first token has no loss, because the tokens before it belong to another example.
-            tokens[used] = MarkedToken.beginning(MarkedToken.read(MarkedToken.id(example[0])));
+            tokens[used] = MarkedToken.withExampleStart(MarkedToken.read(MarkedToken.id(example[0])));
             used += example.length;
         }
 
@@ -59,11 +59,11 @@ final class RowPacker {
         Open row = new Open(length);
         row.add(example, source);
         open.add(row);
-        return open.size() > OPEN ? open.remove(0).row() : null;
+        return open.size() > MAX_OPEN_ROWS ? open.remove(0).row() : null;
     }
 
     /** Removes and returns the open rows, in order. */
-    List<Row> rest() {
+    List<Row> flush() {
         List<Row> rows = open.stream().map(Open::row).toList();
         open.clear();
         return rows;

@@ -20,8 +20,8 @@ record RowReader(ExampleReader reader, AnswerKeyRule answers) {
         this(new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())), answers);
     }
 
-    /** @param rest computes the outcome for a valid example and its row */
-    Outcome read(RawLine line, BiFunction<Example, RowValue, Outcome> rest) {
+    /** @param onExample computes the outcome for a valid example and its row */
+    Outcome read(RawLine line, BiFunction<Example, RowValue, Outcome> onExample) {
         JsonRow json = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList);
         if (json.object() == null) {
             return new Outcome.SetAside(
@@ -38,7 +38,7 @@ record RowReader(ExampleReader reader, AnswerKeyRule answers) {
             if (example instanceof Example.Prompt prompt) {
                 answers.inputs(prompt.fields()).forEach(row::passToReward);
             }
-            return rest.apply(example, row);
+            return onExample.apply(example, row);
         } catch (WrongTurn e) {
             return new Outcome.SetAside(line.number(), e, RecordParser.excerpt(line));
         }

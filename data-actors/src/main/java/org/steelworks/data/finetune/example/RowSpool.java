@@ -49,7 +49,7 @@ final class RowSpool implements AutoCloseable {
         return examples;
     }
 
-    void forEach(Kept kept) throws IOException {
+    void forEach(Kept visitor) throws IOException {
         out.flush();
         try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
             for (long i = 0; i < examples; i++) {
@@ -61,7 +61,7 @@ final class RowSpool implements AutoCloseable {
                     }
                 }
                 byte[] fields = in.readNBytes(in.readInt());
-                kept.example(
+                visitor.example(
                         rows,
                         new String(fields, StandardCharsets.UTF_8),
                         new SourceFile.Source(in.readUTF(), in.readLong()));

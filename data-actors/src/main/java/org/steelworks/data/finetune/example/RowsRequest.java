@@ -16,7 +16,7 @@ import org.steelworks.text.tokens.Tokenizer;
  * @param objective the training objective, which determines the kind of samples
  * @param sequenceLength the maximum number of tokens per example
  * @param tokenizer the tokenizer's folder
- * @param own the starting model's chat template, or null to use the one in the tokenizer's folder, if any
+ * @param modelTemplate the starting model's chat template, or null to use the one in the tokenizer's folder, if any
  * @param answers validates reference answers for the run's reward
  */
 public record RowsRequest(
@@ -24,7 +24,7 @@ public record RowsRequest(
         ObjectiveSpec objective,
         int sequenceLength,
         Path tokenizer,
-        ChatTemplateText own,
+        ChatTemplateText modelTemplate,
         AnswerKeyRule answers) {
     /** Uses the chat template in the tokenizer's folder. */
     public RowsRequest(
@@ -39,7 +39,7 @@ public record RowsRequest(
      *     the template lacks
      */
     public ChatTemplateText template() throws IOException {
-        Optional<ChatTemplateText> named = TemplateRule.trained(examples.template(), examples.system(), ofModel());
+        Optional<ChatTemplateText> named = TemplateRule.trained(examples.template(), examples.system(), baseTemplate());
         if (named.isEmpty()) {
             throw new InvalidTokenizer("tokenizer " + tokenizer + " has no chat template; set data.template to "
                     + TemplateRule.defaultName(Optional.empty(), tokenizer)
@@ -48,12 +48,12 @@ public record RowsRequest(
         return ThinkingRule.apply(named.get(), examples.thinking(), "data.thinking");
     }
 
-    private Optional<ChatTemplateText> ofModel() throws IOException {
+    private Optional<ChatTemplateText> baseTemplate() throws IOException {
         if (examples.template().equals(ExamplesSpec.PLAIN)) {
-            try (Tokenizer words = Tokenizer.open(tokenizer)) {
-                return Optional.of(TemplateRule.plain(words));
+            try (Tokenizer openTokenizer = Tokenizer.open(tokenizer)) {
+                return Optional.of(TemplateRule.plain(openTokenizer));
             }
         }
-        return own == null ? ChatTemplateText.in(tokenizer) : Optional.of(own);
+        return modelTemplate == null ? ChatTemplateText.in(tokenizer) : Optional.of(modelTemplate);
     }
 }

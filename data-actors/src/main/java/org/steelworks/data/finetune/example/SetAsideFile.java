@@ -29,7 +29,7 @@ final class SetAsideFile implements AutoCloseable {
 
     void add(RowFile source, Outcome.SetAside row) {
         if (first.isEmpty()) {
-            first = place(source, row);
+            first = describe(source, row);
         }
         ObjectNode json = JSON.createObjectNode().put("file", source.path().toString());
         json.put("line", row.line()).put("field", row.field()).put("cause", row.cause());
@@ -45,8 +45,8 @@ final class SetAsideFile implements AutoCloseable {
     }
 
     /** Formats a row's location and problem. */
-    static String place(RowFile source, Outcome.SetAside row) {
-        return InputReport.visible(source.place(row.line()) + ": " + row.problem());
+    static String describe(RowFile source, Outcome.SetAside row) {
+        return InputReport.visible(source.location(row.line()) + ": " + row.problem());
     }
 
     /** Describes the first invalid row, or returns an empty string if there is none. */

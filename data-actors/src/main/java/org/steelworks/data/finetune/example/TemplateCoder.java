@@ -32,47 +32,47 @@ final class TemplateCoder implements ChatCoder {
     private final boolean isQwen;
 
     /**
-     * @param takesTokens whether special tokens in a message are encoded as such, rather than as plain text
+     * @param parseSpecialTokens whether special tokens in a message are encoded as such, rather than as plain text
      * @param isQwen true for {@code data.template: qwen}, which keeps all reasoning and trains on the line feed after
      *     an answer
      */
-    TemplateCoder(Tokenizer tokenizer, ChatRenderer renderer, boolean takesTokens, boolean isQwen) {
+    TemplateCoder(Tokenizer tokenizer, ChatRenderer renderer, boolean parseSpecialTokens, boolean isQwen) {
         this.renderer = renderer;
         this.rule = new SampleRule(renderer);
         this.encoder = new PieceEncoder(
-                text -> takesTokens ? tokenizer.encode(text.toString()) : tokenizer.encodeChat(text, renderer.tokens()),
+                text -> parseSpecialTokens ? tokenizer.encode(text.toString()) : tokenizer.encodeChat(text, renderer.tokens()),
                 renderer.tokens());
         this.isQwen = isQwen;
     }
 
     @Override
-    public Coded conversation(Talk talk, List<Boolean> trained, boolean whole, int limit) {
+    public Coded conversation(Talk talk, List<Boolean> trained, boolean singleSample, int limit) {
         ChatRequest request = request(talk);
         List<Integer> answers = ChatCoder.answers(request.messages());
         int last = answers.get(answers.size() - 1);
         Map<Integer, Boolean> flags = new HashMap<>();
         answers.forEach(answer -> flags.put(answer, trained.get(flags.size())));
-        List<Integer> left = answers.stream()
-                .filter(answer -> answer == last || (!whole && flags.get(answer)))
+        List<Integer> remaining = answers.stream()
+                .filter(answer -> answer == last || (!singleSample && flags.get(answer)))
                 .toList();
         List<List<CodedTurn>> samples = new ArrayList<>();
         TextCoverage coverage = new TextCoverage(request);
-        while (!left.isEmpty()) {
-            TextSample sample = rule.first(request, left);
+        while (!remaining.isEmpty()) {
+            TextSample sample = rule.first(request, remaining);
             List<CodedTurn> turns = new ArrayList<>();
-            int taken = encode(sample, flags, whole, turns);
-            if (whole || flags.get(left.get(0))) {
+            int taken = encode(sample, flags, singleSample, turns);
+            if (singleSample || flags.get(remaining.get(0))) {
                 samples.add(turns);
                 coverage.add(sample.text());
             }
-            left = left.subList(
-                    CodedTurn.length(turns) > limit ? Math.max(taken, left.size() - 1) : taken, left.size());
+            remaining = remaining.subList(
+                    CodedTurn.length(turns) > limit ? Math.max(taken, remaining.size() - 1) : taken, remaining.size());
         }
         return coded(samples, coverage);
     }
 
     /** Adds the turns of a sample, and returns how many targets they hold. Later prompts may have other ids for the same text. */
-    private int encode(TextSample sample, Map<Integer, Boolean> flags, boolean whole, List<CodedTurn> turns) {
+    private int encode(TextSample sample, Map<Integer, Boolean> flags, boolean singleSample, List<CodedTurn> turns) {
         MarkedText text = sample.text();
         int done = 0;
         int taken = 0;
@@ -88,7 +88,7 @@ final class TemplateCoder implements ChatCoder {
                 turns.add(new CodedTurn(
                         Arrays.copyOfRange(source.ids(), used, start),
                         Arrays.copyOfRange(source.ids(), start, end),
-                        whole && flags.get(earlier.message())));
+                        singleSample && flags.get(earlier.message())));
                 used = end;
                 done = end(earlier);
             }
@@ -154,12 +154,12 @@ final class TemplateCoder implements ChatCoder {
                         && omitted.stream().noneMatch(part -> part.text().contains("<tools>"));
             case CALL_ID -> coverage.has(MessagePart.ID);
             case TOOL_NAME -> coverage.has(MessagePart.NAME);
-            default -> omitted.isEmpty() || omitted.stream().noneMatch(part -> holds(part, use, text));
+            default -> omitted.isEmpty() || omitted.stream().noneMatch(part -> covers(part, use, text));
         };
     }
 
     /** Adapting a request to a template can put other text around that of a system message or a result. */
-    private static boolean holds(TextCoverage.Omitted omitted, Use use, String text) {
+    private static boolean covers(TextCoverage.Omitted omitted, Use use, String text) {
         return switch (use) {
             case REASONING ->
                 omitted.part() == MessagePart.REASONING && omitted.text().contains(text);

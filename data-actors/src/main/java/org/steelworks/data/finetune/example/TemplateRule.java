@@ -39,22 +39,22 @@ public final class TemplateRule {
     /**
      * Returns the default of {@code data.template}.
      *
-     * @param own the starting model's template
+     * @param modelTemplate the starting model's template
      * @param tokenizer the tokenizer's folder, which is read only if there is no template
      */
-    public static String defaultName(Optional<ChatTemplateText> own, Path tokenizer) throws IOException {
-        if (own.isPresent()) {
-            return isQwen(own.get()) ? ExamplesSpec.QWEN : ExamplesSpec.MODEL;
+    public static String defaultName(Optional<ChatTemplateText> modelTemplate, Path tokenizer) throws IOException {
+        if (modelTemplate.isPresent()) {
+            return isQwen(modelTemplate.get()) ? ExamplesSpec.QWEN : ExamplesSpec.MODEL;
         }
-        try (Tokenizer words = Tokenizer.open(tokenizer)) {
-            return hasChatMl(words) ? ExamplesSpec.QWEN : ExamplesSpec.PLAIN;
+        try (Tokenizer openTokenizer = Tokenizer.open(tokenizer)) {
+            return hasChatMl(openTokenizer) ? ExamplesSpec.QWEN : ExamplesSpec.PLAIN;
         }
     }
 
     /** The template of a model that was not fine-tuned here: its own, or the plain format if it lacks ChatML's tokens too. */
-    public static Optional<ChatTemplateText> untrained(Tokenizer words) throws IOException {
-        Optional<ChatTemplateText> own = words.chatTemplate();
-        return own.isPresent() || hasChatMl(words) || words.endOfText().isEmpty() ? own : Optional.of(plain(words));
+    public static Optional<ChatTemplateText> untrained(Tokenizer tokenizer) throws IOException {
+        Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
+        return modelTemplate.isPresent() || hasChatMl(tokenizer) || tokenizer.endOfText().isEmpty() ? modelTemplate : Optional.of(plain(tokenizer));
     }
 
     /**
@@ -62,18 +62,18 @@ public final class TemplateRule {
      *
      * @throws InvalidTokenizer if it has no end token
      */
-    public static ChatTemplateText plain(Tokenizer words) throws IOException {
-        int end = words.endOfText()
-                .orElseThrow(() -> new InvalidTokenizer(words
+    public static ChatTemplateText plain(Tokenizer tokenizer) throws IOException {
+        int end = tokenizer.endOfText()
+                .orElseThrow(() -> new InvalidTokenizer(tokenizer
                         + " names no end token, which data.template plain needs to end an answer; set eos_token in its"
                         + " tokenizer_config.json"));
         String tokens = PLAIN_TOKENS.formatted(
-                escaped(words.decode(words.promptStart(), false)), escaped(words.decode(new int[] {end}, false)));
+                escaped(tokenizer.decode(tokenizer.promptStart(), false)), escaped(tokenizer.decode(new int[] {end}, false)));
         return new ChatTemplateText("data.template plain", tokens + PLAIN, Map.of());
     }
 
-    private static boolean hasChatMl(Tokenizer words) {
-        return words.encode(ChatTemplate.START).length == 1 && words.encode(ChatTemplate.END).length == 1;
+    private static boolean hasChatMl(Tokenizer tokenizer) {
+        return tokenizer.encode(ChatTemplate.START).length == 1 && tokenizer.encode(ChatTemplate.END).length == 1;
     }
 
     /**
@@ -81,13 +81,13 @@ public final class TemplateRule {
      *
      * @param name the value of {@code data.template}
      * @param system the value of {@code data.system}, or null
-     * @param own the starting model's template, which is kept if it renders the same text. For {@code plain}, pass the
+     * @param modelTemplate the starting model's template, which is kept if it renders the same text. For {@code plain}, pass the
      *     result of {@link #plain}.
      */
-    public static Optional<ChatTemplateText> trained(String name, String system, Optional<ChatTemplateText> own) {
+    public static Optional<ChatTemplateText> trained(String name, String system, Optional<ChatTemplateText> modelTemplate) {
         Optional<ChatTemplateText> named = name.equals(ExamplesSpec.MODEL) || name.equals(ExamplesSpec.PLAIN)
-                ? own
-                : own.filter(TemplateRule::isQwen).or(() -> Optional.of(QWEN));
+                ? modelTemplate
+                : modelTemplate.filter(TemplateRule::isQwen).or(() -> Optional.of(QWEN));
         return system == null ? named : named.map(template -> withSystem(template, system));
     }
 

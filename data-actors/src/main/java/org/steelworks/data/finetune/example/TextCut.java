@@ -16,12 +16,12 @@ import org.steelworks.text.tokens.Tokenizer;
  * Truncates the messages of a conversation until it fits, longest first. The chat template is applied afterwards, so
  * every turn keeps its markers. Tool calls and reasoning are never truncated, since that would make them malformed.
  *
- * @param room the token budget
+ * @param maxTokens the token budget
  * @param length counts the tokens of a conversation
  */
-record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> length) {
+record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessage>> length) {
     /** A later exchange is omitted if its messages would be cut to fewer tokens, since such fragments teach nothing. */
-    private static final int LEAST_OF_LATER = 16;
+    private static final int MIN_LATER_MESSAGE_TOKENS = 16;
 
     /** A message with the start of its text that cannot be cut, and the tokens of the rest. */
     private record Text(ChatMessage message, int fixed, int[] ids) {}
@@ -31,12 +31,12 @@ record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> l
         int[] ends = IntStream.rangeClosed(firstQuestion(messages) + 1, messages.size())
                 .filter(end -> ExampleReader.isAnswer(messages.get(end - 1)))
                 .toArray();
-        int whole = firstMatch(ends.length - 1, i -> length.applyAsInt(messages.subList(0, ends[i])) > room);
-        if (whole == 0) {
+        int fittingExchanges = firstMatch(ends.length - 1, i -> length.applyAsInt(messages.subList(0, ends[i])) > maxTokens);
+        if (fittingExchanges == 0) {
             return shortened(messages.subList(0, ends[0]), 0, 1);
         }
-        return shortened(messages.subList(0, ends[whole]), ends[whole - 1], LEAST_OF_LATER)
-                .or(() -> Optional.of(messages.subList(0, ends[whole - 1])));
+        return shortened(messages.subList(0, ends[fittingExchanges]), ends[fittingExchanges - 1], MIN_LATER_MESSAGE_TOKENS)
+                .or(() -> Optional.of(messages.subList(0, ends[fittingExchanges - 1])));
     }
 
     /** The system messages and the last exchanges; empty if not even the last one can be made to fit. */
@@ -47,7 +47,7 @@ record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> l
                                 .filter(i -> messages.get(i).role().equals("user")
                                         && ExampleReader.isAnswer(messages.get(i - 1))))
                 .toArray();
-        int first = firstMatch(starts.length - 1, i -> length.applyAsInt(from(messages, starts[i])) <= room);
+        int first = firstMatch(starts.length - 1, i -> length.applyAsInt(from(messages, starts[i])) <= maxTokens);
         return shortened(from(messages, starts[first]), 0, 1);
     }
 
@@ -82,13 +82,13 @@ record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> l
     /**
      * Lowers a common token limit for the messages from {@code first} on, until the conversation fits.
      *
-     * @param least the lowest limit to try
+     * @param minLimit the lowest limit to try
      */
-    private Optional<List<ChatMessage>> shortened(List<ChatMessage> messages, int first, int least) {
+    private Optional<List<ChatMessage>> shortened(List<ChatMessage> messages, int first, int minLimit) {
         List<Text> texts = messages.subList(first, messages.size()).stream()
                 .map(this::text)
                 .toList();
-        for (int limit = room; limit >= least; ) {
+        for (int limit = maxTokens; limit >= minLimit; ) {
             List<ChatMessage> cut = new ArrayList<>(messages.subList(0, first));
             for (Text text : texts) {
                 ChatMessage start = start(text, limit);
@@ -97,7 +97,7 @@ record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> l
                 }
                 cut.add(start);
             }
-            int excess = length.applyAsInt(cut) - room;
+            int excess = length.applyAsInt(cut) - maxTokens;
             if (excess <= 0) {
                 return Optional.of(cut);
             }
@@ -114,8 +114,8 @@ record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> l
     }
 
     private Text text(ChatMessage message) {
-        int thought = ExampleReader.isAnswer(message) ? message.content().lastIndexOf(Reasoning.CLOSE) : -1;
-        int fixed = thought < 0 ? 0 : thought + Reasoning.CLOSE.length();
+        int reasoningEnd = ExampleReader.isAnswer(message) ? message.content().lastIndexOf(Reasoning.CLOSE) : -1;
+        int fixed = reasoningEnd < 0 ? 0 : reasoningEnd + Reasoning.CLOSE.length();
         return new Text(message, fixed, tokenizer.encode(message.content().substring(fixed)));
     }
 

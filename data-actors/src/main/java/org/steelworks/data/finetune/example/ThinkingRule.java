@@ -68,15 +68,15 @@ public final class ThinkingRule {
     /** Jinja text that obeys {@code enable_thinking}; empty if the template has no thinking. */
     private static Optional<String> withSwitch(ChatTemplateText template) {
         String text = template.text();
-        OwnTemplate own = OwnTemplate.of(text, template.tokens());
-        if (obeys(own, SWITCH)) {
+        OwnTemplate parsed = OwnTemplate.of(text, template.tokens());
+        if (obeys(parsed, SWITCH)) {
             return Optional.of(text);
         }
-        if (obeys(own, OTHER_SWITCH)) {
+        if (obeys(parsed, OTHER_SWITCH)) {
             return Optional.of(DEFAULT.formatted(OTHER_SWITCH, SWITCH) + text);
         }
         boolean hasBlock = text.contains("<think>") || text.contains("</think>");
-        if (!hasBlock || own.beforeAnswer().contains("</think>")) {
+        if (!hasBlock || parsed.beforeAnswer().contains("</think>")) {
             return Optional.empty();
         }
         // Jinja drops one line break at the end of a template

@@ -17,7 +17,7 @@ final class TokenList {
     }
 
     /** Returns the contents and clears the list. */
-    int[] take() {
+    int[] drain() {
         int[] taken = Arrays.copyOf(ids, size);
         size = 0;
         return taken;

@@ -36,10 +36,10 @@ final class Dialogue {
     /**
      * Reads everything except an answer that has a field of its own.
      *
-     * @param wanted the form to use if the row has several. Null prefers a list.
+     * @param preferredForm the form to use if the row has several. Null prefers a list.
      * @return false if the row has neither a list nor a question
      */
-    boolean read(RowFields row, Talk.Form wanted) {
+    boolean read(RowFields row, Talk.Form preferredForm) {
         RowValue defined = row.get(FieldRole.TOOLS, Turns.TOOLS);
         tools = defined == null || defined.parsed().isEmpty() ? tools : defined;
         system(row.get(FieldRole.SYSTEM, SYSTEMS));
@@ -47,24 +47,24 @@ final class Dialogue {
         if (history != null && !history.isEmpty()) {
             list(history);
         }
-        boolean prefersFields = wanted == Talk.Form.FIELDS || row.mapped().get(FieldRole.PROMPT) != null;
+        boolean prefersFields = preferredForm == Talk.Form.FIELDS || row.mapped().get(FieldRole.PROMPT) != null;
         RowValue list = row.object().node().isArray()
                 ? row.object()
                 : row.get(FieldRole.MESSAGES, prefersFields ? List.of() : LISTS);
         RowValue question =
-                row.get(FieldRole.PROMPT, wanted == null || wanted == Talk.Form.FIELDS ? Turns.QUESTIONS : List.of());
+                row.get(FieldRole.PROMPT, preferredForm == null || preferredForm == Talk.Form.FIELDS ? Turns.QUESTIONS : List.of());
         RowValue input = row.get(FieldRole.INPUT, Turns.INPUTS);
-        boolean isAsked = question != null || input != null;
-        if (list != null && (!isAsked || row.isMapped(FieldRole.MESSAGES) || holdsTurns(list))) {
+        boolean hasQuestion = question != null || input != null;
+        if (list != null && (!hasQuestion || row.isMapped(FieldRole.MESSAGES) || holdsTurns(list))) {
             isList = true;
             list(list);
             return true;
         }
-        if (isAsked) {
+        if (hasQuestion) {
             form = Talk.Form.FIELDS;
             question(row, question, input);
         }
-        return isAsked;
+        return hasQuestion;
     }
 
     /** Outside Gemini's format, {@code contents} usually holds passages. */
@@ -78,7 +78,7 @@ final class Dialogue {
     private void system(RowValue value) {
         if (value != null && !value.isEmpty()) {
             RowValue parts = value.field("parts");
-            add(messages.text(parts == null ? value : parts, new Turn(Turn.SYSTEM, value.place())));
+            add(messages.text(parts == null ? value : parts, new Turn(Turn.SYSTEM, value.location())));
         }
     }
 
@@ -89,7 +89,7 @@ final class Dialogue {
             read(new RowFields(first.parsed(), Map.of()), null);
             return;
         }
-        Turn turn = new Turn(Turn.USER, first.place());
+        Turn turn = new Turn(Turn.USER, first.location());
         List<Turn> transcript = Transcript.turns(first);
         if (!transcript.isEmpty() && transcript.get(transcript.size() - 1).isEmpty()) {
             transcript.subList(0, transcript.size() - 1).forEach(this::add);
@@ -106,7 +106,7 @@ final class Dialogue {
             return;
         }
         if (first != input && input != null && !input.isEmpty()) {
-            add(messages.text(input, new Turn(Turn.USER, input.place())));
+            add(messages.text(input, new Turn(Turn.USER, input.location())));
         }
     }
 
@@ -128,9 +128,9 @@ final class Dialogue {
         boolean isInstruction = question != null
                 && !row.isMapped(FieldRole.PROMPT)
                 && question.name().equals("instruction");
-        RowValue asked = isInstruction ? row.object().field(QUESTIONS) : null;
-        if (isNew(asked, parts)) {
-            parts.add(asked);
+        RowValue extraQuestion = isInstruction ? row.object().field(QUESTIONS) : null;
+        if (isNew(extraQuestion, parts)) {
+            parts.add(extraQuestion);
         }
         return parts;
     }
@@ -156,7 +156,7 @@ final class Dialogue {
             List<Turn> transcript = Transcript.turns(value);
             if (transcript.isEmpty()) {
                 throw new WrongTurn(
-                        WrongTurn.Cause.NO_CONVERSATION, value.place(), "is " + list.kind(), "a list of messages");
+                        WrongTurn.Cause.NO_CONVERSATION, value.location(), "is " + list.kind(), "a list of messages");
             }
             transcript.forEach(this::add);
         }
@@ -166,7 +166,7 @@ final class Dialogue {
         if (item.node().isArray()) {
             list(item);
         } else if (!item.node().isObject()) {
-            add(messages.text(item, new Turn(number % 2 == 0 ? Turn.USER : Turn.ASSISTANT, item.place())));
+            add(messages.text(item, new Turn(number % 2 == 0 ? Turn.USER : Turn.ASSISTANT, item.location())));
         } else if (MessageReader.isMessage(item)) {
             messages.read(item).forEach(this::add);
             form = item.field(Turns.ROLES).name().equals("from") ? Talk.Form.SPEAKERS : Talk.Form.ROLES;
@@ -183,7 +183,7 @@ final class Dialogue {
         if ((question == null && input == null) || (answer == null && !isLast)) {
             throw new WrongTurn(
                     WrongTurn.Cause.NO_CONVERSATION,
-                    item.place(),
+                    item.location(),
                     "is not a message" + RowFields.names(item),
                     "role and content, or a question and its answer");
         }
@@ -201,22 +201,22 @@ final class Dialogue {
      * @param isPair whether a conversation in a text counts even if it does not repeat the prompt. In SFT such a text is the answer
      */
     List<Turn> answer(RowValue value, boolean isPair) {
-        Dialogue own = new Dialogue(messages);
+        Dialogue nested = new Dialogue(messages);
         if (MessageReader.messagesIn(value) != null
                 || (isPair && !Transcript.turns(value).isEmpty())) {
-            own.list(value);
-            if (isPair || !value.node().isTextual() || !hasUser(own.turns) || isRepeatedIn(own.turns)) {
-                return own.turns();
+            nested.list(value);
+            if (isPair || !value.node().isTextual() || !hasUser(nested.turns) || isRepeatedIn(nested.turns)) {
+                return nested.turns();
             }
         }
         if (value.node().size() > 1 && value.node().path(0).isValueNode()) {
             throw new WrongTurn(
                     WrongTurn.Cause.NOT_TEXT,
-                    value.place(),
+                    value.location(),
                     "is a list of " + value.node().size() + " values",
-                    "one answer; data.fields can name one, such as " + value.place() + ".0");
+                    "one answer; data.fields can name one, such as " + value.location() + ".0");
         }
-        Turn turn = new Turn(Turn.ASSISTANT, value.place());
+        Turn turn = new Turn(Turn.ASSISTANT, value.location());
         return List.of(
                 isTranscript && value.node().isTextual()
                         ? turn.append(value.scalar().strip(), value)
@@ -240,7 +240,7 @@ final class Dialogue {
         } else if (!last.absorb(turn)) {
             throw new WrongTurn(
                     WrongTurn.Cause.TWO_ANSWERS,
-                    turn.place(),
+                    turn.location(),
                     "is an answer that follows an answer",
                     "a question between them, or one answer");
         }

@@ -35,8 +35,8 @@ public enum ExampleFormat {
     }
 
     /** Returns the form that a recipe's format name selects, or null for automatic detection. */
-    public static Talk.Form form(String said) {
-        return switch (said) {
+    public static Talk.Form form(String format) {
+        return switch (format) {
             case "alpaca" -> Talk.Form.FIELDS;
             case "sharegpt" -> Talk.Form.SPEAKERS;
             case "messages" -> Talk.Form.ROLES;

@@ -63,7 +63,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                 !row.isMapped(FieldRole.REASONING) || row.mapped().get(FieldRole.REASONING) != null;
         Dialogue dialogue =
                 new Dialogue(new MessageReader(readsReasoning, kind != RunKind.DPO && kind != RunKind.GRPO));
-        boolean isAsked = dialogue.read(row, form);
+        boolean hasQuestion = dialogue.read(row, form);
         RowValue chosen = row.get(FieldRole.CHOSEN, CHOSEN);
         RowValue rejected = row.get(FieldRole.REJECTED, REJECTED);
         if (kind == RunKind.DPO) {
@@ -74,10 +74,10 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             return answers(
                     dialogue, completed(dialogue, dialogue.turns(), chosen, true), ExampleFormat.PREFERENCE, false);
         }
-        if (!isAsked && kind != RunKind.GRPO && (form == null || form == Talk.Form.FIELDS)) {
+        if (!hasQuestion && kind != RunKind.GRPO && (form == null || form == Talk.Form.FIELDS)) {
             throw missingColumn(row);
         }
-        if (!isAsked) {
+        if (!hasQuestion) {
             throw new WrongTurn(
                     WrongTurn.Cause.NO_CONVERSATION,
                     "the record",
@@ -127,7 +127,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             turns = completed(dialogue, turns, answer, false);
         }
         if (endsWithAnswer(turns)) {
-            last(turns).reason(row.get(FieldRole.REASONING, dialogue.isList() ? List.of() : MessageReader.REASONING));
+            last(turns).addReasoning(row.get(FieldRole.REASONING, dialogue.isList() ? List.of() : MessageReader.REASONING));
         }
         return turns;
     }
@@ -141,9 +141,9 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             return false;
         }
         boolean isExplicit = row.isMapped(FieldRole.LABEL) || label.name().equals("kto_tag");
-        Optional<Boolean> desirable = LossFlags.truth(label);
+        Optional<Boolean> desirable = LossFlags.parseBoolean(label);
         if (desirable.isEmpty() && isExplicit) {
-            throw new WrongTurn(WrongTurn.Cause.PARTIAL_LOSS, label.place(), "is " + label.excerpt(), "true or false");
+            throw new WrongTurn(WrongTurn.Cause.PARTIAL_LOSS, label.location(), "is " + label.excerpt(), "true or false");
         }
         boolean isKto = isExplicit || dialogue.isList() || row.object().field("completion") != null;
         if (desirable.isEmpty()
@@ -172,16 +172,16 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         }
         List<Boolean> trained = new ArrayList<>();
         int unasked = 0;
-        boolean isAsked = false;
+        boolean hasQuestion = false;
         for (Turn turn : turns.subList(0, end)) {
-            isAsked |= turn.is(Turn.USER) || turn.is(Turn.TOOL);
-            if (turn.is(Turn.ASSISTANT) && isAsked) {
+            hasQuestion |= turn.is(Turn.USER) || turn.is(Turn.TOOL);
+            if (turn.is(Turn.ASSISTANT) && hasQuestion) {
                 trained.add(turn.isTrained());
             } else if (turn.is(Turn.ASSISTANT)) {
                 unasked++;
             }
         }
-        if (!isAsked) {
+        if (!hasQuestion) {
             throw new WrongTurn(
                     WrongTurn.Cause.NO_QUESTION,
                     "the conversation",
@@ -201,73 +201,73 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                     "is not among the fields" + RowFields.names(row.object()),
                     "a pair of answers; data.fields.chosen and data.fields.rejected map other names");
         }
-        List<Turn> better =
+        List<Turn> chosenTurns =
                 chosen == null ? answered(row, dialogue) : completed(dialogue, dialogue.turns(), chosen, true);
-        if (!endsWithAnswer(better)) {
+        if (!endsWithAnswer(chosenTurns)) {
             throw new WrongTurn(
                     WrongTurn.Cause.NO_ANSWER,
                     "chosen",
                     "is missing",
                     "an answer: a text, a message or a conversation");
         }
-        List<Turn> prompt = withoutLast(better);
-        List<Turn> worse = completed(dialogue, prompt, rejected, true);
-        if (!messages(prompt).equals(messages(withoutLast(worse)))) {
+        List<Turn> prompt = withoutLast(chosenTurns);
+        List<Turn> rejectedTurns = completed(dialogue, prompt, rejected, true);
+        if (!messages(prompt).equals(messages(withoutLast(rejectedTurns)))) {
             throw new WrongTurn(
                     WrongTurn.Cause.OTHER_PROMPT,
-                    rejected.place(),
-                    "answers \"" + lastText(withoutLast(worse)) + "\", and chosen answers \"" + lastText(prompt) + "\"",
+                    rejected.location(),
+                    "answers \"" + lastText(withoutLast(rejectedTurns)) + "\", and chosen answers \"" + lastText(prompt) + "\"",
                     "two answers to one prompt");
         }
-        ChatMessage preferred = keep(last(better), Use.CHOSEN);
-        ChatMessage other = keep(last(worse), Use.REJECTED);
-        withoutLast(worse).forEach(turn -> turn.keep(Use.PROMPT));
+        ChatMessage preferred = keep(last(chosenTurns), Use.CHOSEN);
+        ChatMessage other = keep(last(rejectedTurns), Use.REJECTED);
+        withoutLast(rejectedTurns).forEach(turn -> turn.keep(Use.PROMPT));
         return new Example.Pair(kept(dialogue, prompt, Use.PROMPT), ExampleFormat.PREFERENCE, preferred, other);
     }
 
     /** The prompt with the answer in a field. A field that holds the whole conversation replaces the prompt. */
     private static List<Turn> completed(Dialogue dialogue, List<Turn> prompt, RowValue field, boolean isPair) {
-        List<Turn> said = dialogue.answer(field, isPair);
-        if (!endsWithAnswer(said)) {
+        List<Turn> answerTurns = dialogue.answer(field, isPair);
+        if (!endsWithAnswer(answerTurns)) {
             throw new WrongTurn(
                     WrongTurn.Cause.NO_ANSWER,
-                    field.place(),
+                    field.location(),
                     "does not end with an answer",
                     "a last message of the assistant");
         }
         List<Turn> all = new ArrayList<>(prompt);
-        if (Dialogue.hasUser(said) && (isPair || repeats(said, prompt))) {
-            Set<ChatMessage> repeated = new HashSet<>(messages(said));
+        if (Dialogue.hasUser(answerTurns) && (isPair || repeats(answerTurns, prompt))) {
+            Set<ChatMessage> repeated = new HashSet<>(messages(answerTurns));
             prompt.stream().filter(turn -> repeated.contains(turn.message())).forEach(turn -> turn.keep(Use.PROMPT));
-            all.removeIf(turn -> !turn.is(Turn.SYSTEM) || said.get(0).is(Turn.SYSTEM));
+            all.removeIf(turn -> !turn.is(Turn.SYSTEM) || answerTurns.get(0).is(Turn.SYSTEM));
         } else if (prompt.stream().allMatch(turn -> turn.is(Turn.SYSTEM))) {
             throw new WrongTurn(
                     WrongTurn.Cause.NO_QUESTION,
                     "the record",
                     "has no prompt",
                     "one in prompt, instruction or messages, or in both answers");
-        } else if (endsWithAnswer(prompt) && said.get(0).is(Turn.ASSISTANT)) {
-            if (!last(prompt).message().equals(said.get(0).message())) {
+        } else if (endsWithAnswer(prompt) && answerTurns.get(0).is(Turn.ASSISTANT)) {
+            if (!last(prompt).message().equals(answerTurns.get(0).message())) {
                 throw new WrongTurn(
                         WrongTurn.Cause.TWO_ANSWERS,
-                        field.place(),
+                        field.location(),
                         "follows a prompt that ends with an answer",
                         "a prompt that ends with a question");
             }
             all.remove(all.size() - 1).keep(Use.ANSWER);
         }
-        all.addAll(said);
+        all.addAll(answerTurns);
         return all;
     }
 
-    private static boolean repeats(List<Turn> said, List<Turn> prompt) {
-        return !prompt.isEmpty() && messages(said).contains(last(prompt).message());
+    private static boolean repeats(List<Turn> answerTurns, List<Turn> prompt) {
+        return !prompt.isEmpty() && messages(answerTurns).contains(last(prompt).message());
     }
 
     private static Example prompt(RowFields row, Dialogue dialogue) {
         List<Turn> turns = dialogue.turns();
         // A final assistant message serves as the reference answer.
-        Turn said = endsWithAnswer(turns) ? turns.remove(turns.size() - 1) : null;
+        Turn referenceTurn = endsWithAnswer(turns) ? turns.remove(turns.size() - 1) : null;
         if (turns.stream().noneMatch(turn -> turn.is(Turn.USER) || turn.is(Turn.TOOL))) {
             throw new WrongTurn(
                     WrongTurn.Cause.NO_QUESTION,
@@ -287,20 +287,20 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         key = isSample ? row.object().field(Turns.ANSWERS) : key;
         if (key != null && MessageReader.messagesIn(key) != null) {
             List<Turn> answer = dialogue.answer(key, true);
-            said = endsWithAnswer(answer) ? last(answer) : null;
+            referenceTurn = endsWithAnswer(answer) ? last(answer) : null;
         } else if (key != null && !key.isEmpty()) {
-            said = null;
+            referenceTurn = null;
             key.use(Use.KEY);
             boolean hasExponent =
                     key.node().isNumber() && !key.scalar().equals(key.node().asText());
             fields.set(ANSWER, hasExponent ? fields.textNode(key.scalar()) : key.node());
         } else if (!isSample) {
-            said = null;
+            referenceTurn = null;
             fields.remove(ANSWER);
         }
-        if (said != null) {
-            said.keep(Use.KEY);
-            fields.put(ANSWER, said.content());
+        if (referenceTurn != null) {
+            referenceTurn.keep(Use.KEY);
+            fields.put(ANSWER, referenceTurn.content());
         }
         boolean undesirable = (isSample || row.isMapped(FieldRole.LABEL)) && isUndesirable(row, dialogue);
         return new Example.Prompt(talk, ExampleFormat.PROMPT, fields, undesirable);
@@ -325,7 +325,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         if (turn.isEmpty() && !turn.is(Turn.TOOL)) {
             throw new WrongTurn(
                     WrongTurn.Cause.EMPTY,
-                    turn.place(),
+                    turn.location(),
                     "is empty",
                     turn.is(Turn.ASSISTANT) ? "the text of an answer" : "the text of a message");
         }

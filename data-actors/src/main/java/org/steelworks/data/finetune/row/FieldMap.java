@@ -120,7 +120,7 @@ public final class FieldMap {
         }
         throw new WrongTurn(
                 WrongTurn.Cause.NOT_TEXT,
-                value.place(),
+                value.location(),
                 "is \"" + value.excerpt() + "\"",
                 "a list of at most 26 options or an index from 0 to 25, because of :letters in data.fields");
     }

@@ -16,7 +16,7 @@ final class LossFlags {
     private LossFlags() {}
 
     /** A truth value as JSON, Python or a spreadsheet writes it; empty for other values. */
-    static Optional<Boolean> truth(RowValue value) {
+    static Optional<Boolean> parseBoolean(RowValue value) {
         return switch (value.scalar().strip().toLowerCase(Locale.ROOT)) {
             case "true", "1", "1.0" -> Optional.of(true);
             case "false", "0", "0.0" -> Optional.of(false);
@@ -32,7 +32,7 @@ final class LossFlags {
                 continue;
             }
             Optional<Boolean> trained =
-                    SPANS.contains(name) ? ofSpans(flag, turn) : truth(flag).map(set -> set != name.equals(MASKED));
+                    SPANS.contains(name) ? ofSpans(flag, turn) : parseBoolean(flag).map(set -> set != name.equals(MASKED));
             if (trained.equals(Optional.of(false))) {
                 turn.excludeFromLoss();
                 turn.describe(flag, Use.LOSS);
@@ -40,7 +40,7 @@ final class LossFlags {
                 if (trained.isEmpty()) {
                     throw new WrongTurn(
                             WrongTurn.Cause.PARTIAL_LOSS,
-                            flag.place(),
+                            flag.location(),
                             "is " + flag.excerpt(),
                             "0, 1, false or true for the whole answer, since partial weights are not supported");
                 }
@@ -54,7 +54,7 @@ final class LossFlags {
         Set<Optional<Boolean>> values = new HashSet<>();
         long covered = 0;
         for (RowValue span : spans.parsed().children()) {
-            values.add(Optional.ofNullable(span.field("train")).flatMap(LossFlags::truth));
+            values.add(Optional.ofNullable(span.field("train")).flatMap(LossFlags::parseBoolean));
             covered += span.node().path("end_offset").asLong()
                     - span.node().path("begin_offset").asLong()
                     + 1;

@@ -22,7 +22,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
 
     private static final List<String> CONTENTS =
             Stream.concat(Turns.CONTENTS.stream(), Stream.of("parts")).toList();
-    private static final List<String> THOUGHTS = List.of("reasoning_content", "thinking", "reasoning");
+    private static final List<String> REASONING_KEYS = List.of("reasoning_content", "thinking", "reasoning");
     private static final List<String> CALLS = List.of("tool_calls", "function_call", "function_calls");
     private static final List<String> ARGUMENTS = List.of("arguments", "parameters", "input", "args");
     /** Roles whose content is a call. */
@@ -63,7 +63,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         RowValue role = item.field(Turns.ROLES);
         return role != null
                 && ROLES.contains(Turns.role(role.scalar()))
-                && (item.field(CONTENTS) != null || item.field(CALLS) != null || item.field(THOUGHTS) != null);
+                && (item.field(CONTENTS) != null || item.field(CALLS) != null || item.field(REASONING_KEYS) != null);
     }
 
     private static void requireNoBrokenList(RowValue text) {
@@ -71,7 +71,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
                 && SPEAKER.matcher(text.scalar()).find()) {
             throw new WrongTurn(
                     WrongTurn.Cause.NOT_TEXT,
-                    text.place(),
+                    text.location(),
                     "starts as a list of messages, but is incomplete or malformed",
                     "valid JSON or a Python list; check whether the cell was truncated");
         }
@@ -84,16 +84,16 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         if (!ROLES.contains(speaker)) {
             throw new WrongTurn(
                     WrongTurn.Cause.UNKNOWN_ROLE,
-                    role == null ? item.place() + ".role" : role.place(),
+                    role == null ? item.location() + ".role" : role.location(),
                     role == null ? "is missing" : "is " + role.node(),
                     "system, user, assistant or tool");
         }
         RowValue content = item.field(CONTENTS);
-        Turn turn = new Turn(speaker, content == null ? item.place() + ".content" : content.place());
+        Turn turn = new Turn(speaker, content == null ? item.location() + ".content" : content.location());
         List<Turn> turns = new ArrayList<>();
         RowValue calls = item.field(CALLS);
         if (content != null && !content.isEmpty()) {
-            if (calls == null && CALLERS.contains(PlainKeys.plain(role.scalar()))) {
+            if (calls == null && CALLERS.contains(PlainKeys.normalize(role.scalar()))) {
                 calls = content;
             } else {
                 content(content, turn, turns);
@@ -106,7 +106,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
             turn.resultOf(item);
         }
         if (readsReasoning) {
-            turn.reason(item.field(THOUGHTS));
+            turn.addReasoning(item.field(REASONING_KEYS));
         }
         if (turns.isEmpty() || !turn.isEmpty()) {
             turns.add(turn);
@@ -140,7 +140,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         } else if (node.isObject()) {
             throw new WrongTurn(
                     WrongTurn.Cause.NOT_TEXT,
-                    value.place(),
+                    value.location(),
                     "is an object",
                     "a text; data.fields can name one of its keys");
         } else {
@@ -157,12 +157,12 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         String kind = type == null ? "text" : type.scalar();
         RowValue text = part.field(kind.equals("text") ? List.of("text", "content", "value") : List.of("text"));
         if (kind.equals("thinking") || kind.equals("reasoning")) {
-            turn.reason(readsReasoning ? part.field(List.of(kind, "text")) : null);
+            turn.addReasoning(readsReasoning ? part.field(List.of(kind, "text")) : null);
         } else if (kind.equals("tool_use")) {
             call(part, part, turn);
         } else if (kind.equals("tool_result") && results != null) {
             RowValue content = part.field("content");
-            Turn result = new Turn(Turn.TOOL, part.place());
+            Turn result = new Turn(Turn.TOOL, part.location());
             result.describe(type, Use.TYPE);
             result.resultOf(part);
             results.add(content == null ? result : text(content, result));
@@ -171,7 +171,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         } else {
             throw new WrongTurn(
                     WrongTurn.Cause.NOT_TEXT,
-                    part.place(),
+                    part.location(),
                     type == null ? "is " + part.kind() : "is of type " + type.node(),
                     "a part of type \"text\"");
         }
@@ -194,7 +194,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         if (name == null || !name.node().isTextual()) {
             throw new WrongTurn(
                     WrongTurn.Cause.NOT_TEXT,
-                    function.place(),
+                    function.location(),
                     "is not a function call",
                     "{\"name\": …, \"arguments\": {…}}, or a list of them");
         }

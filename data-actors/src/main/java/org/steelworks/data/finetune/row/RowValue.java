@@ -50,8 +50,8 @@ public final class RowValue {
     }
 
     /** A text that was made of other values. Using it uses them. */
-    static RowValue combined(String text, String place, List<RowValue> parts) {
-        RowValue value = new RowValue(TextNode.valueOf(text), null, place, 0);
+    static RowValue combined(String text, String location, List<RowValue> parts) {
+        RowValue value = new RowValue(TextNode.valueOf(text), null, location, 0);
         value.parts = parts;
         return value;
     }
@@ -63,13 +63,13 @@ public final class RowValue {
     /** The normalized key, or empty for a list element. */
     String name() {
         if (plainKey == null) {
-            plainKey = key == null ? "" : PlainKeys.plain(key);
+            plainKey = key == null ? "" : PlainKeys.normalize(key);
         }
         return plainKey;
     }
 
     /** The path for error messages, such as {@code messages[2].role}. */
-    String place() {
+    String location() {
         return path(true);
     }
 
@@ -142,7 +142,7 @@ public final class RowValue {
             int number = name.matches("[0-9]{1,9}") ? Integer.parseInt(name) : node.size();
             return number < node.size() ? children().get(number) : null;
         }
-        String plain = PlainKeys.plain(name);
+        String plain = PlainKeys.normalize(name);
         return children().stream()
                 .filter(child ->
                         node.has(name) ? child.key.equals(name) : child.name().equals(plain))
@@ -203,16 +203,16 @@ public final class RowValue {
     }
 
     /** Marks this value and its children as used. Only the first use is recorded. */
-    void use(Use as) {
-        use(as, null);
+    void use(Use purpose) {
+        use(purpose, null);
     }
 
     /** @param written a text that shows whether the chat template wrote the value; null if every template does */
-    void use(Use as, String written) {
+    void use(Use purpose, String written) {
         if (use == null) {
-            use = as;
+            use = purpose;
             evidence = written;
-            parts.forEach(part -> part.use(as, written));
+            parts.forEach(part -> part.use(purpose, written));
         }
     }
 

@@ -26,13 +26,13 @@ final class Transcript {
             String role = marker.group(1).equals("Human") ? Turn.USER : Turn.ASSISTANT;
             int from = marker.end();
             found = marker.find();
-            String said =
+            String content =
                     text.substring(from, found ? marker.start() : text.length()).strip();
             Turn last = turns.isEmpty() ? null : turns.get(turns.size() - 1);
             if (last != null && last.is(role)) {
-                last.append(said.isEmpty() ? "" : "\n\n" + said, value);
+                last.append(content.isEmpty() ? "" : "\n\n" + content, value);
             } else {
-                turns.add(new Turn(role, value.place()).append(said, value));
+                turns.add(new Turn(role, value.location()).append(content, value));
             }
         }
         return turns;

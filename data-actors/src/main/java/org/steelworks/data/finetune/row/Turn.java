@@ -19,7 +19,7 @@ final class Turn {
     private record Source(RowValue value, Use use, String evidence) {}
 
     private final String role;
-    private final String place;
+    private final String location;
     private final StringBuilder content = new StringBuilder();
     private final StringBuilder reasoning = new StringBuilder();
     private final List<ToolCall> calls = new ArrayList<>();
@@ -28,18 +28,18 @@ final class Turn {
     private String callId = "";
     private String toolName = "";
 
-    /** @param place the path of the message's text, for error messages */
-    Turn(String role, String place) {
+    /** @param location the path of the message's text, for error messages */
+    Turn(String role, String location) {
         this.role = role;
-        this.place = place;
+        this.location = location;
     }
 
     boolean is(String other) {
         return role.equals(other);
     }
 
-    String place() {
-        return place;
+    String location() {
+        return location;
     }
 
     String content() {
@@ -69,7 +69,7 @@ final class Turn {
     }
 
     /** Adds reasoning, unless the text starts with its own. Ignores null. */
-    void reason(RowValue from) {
+    void addReasoning(RowValue from) {
         boolean isText = from != null && from.node().isTextual() && !from.isEmpty();
         if (isText && is(ASSISTANT) && !content().stripLeading().startsWith(Reasoning.OPEN)) {
             String text = encodable(from.scalar().strip(), from);
@@ -166,7 +166,7 @@ final class Turn {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
             throw new WrongTurn(
                     WrongTurn.Cause.NOT_TEXT,
-                    from.place(),
+                    from.location(),
                     "holds half of a surrogate pair",
                     "characters that UTF-8 has");
         }

@@ -20,14 +20,14 @@ public enum Use {
     KEY("reference answer"),
     REWARD("input of the reward only");
 
-    private final String words;
+    private final String description;
 
-    Use(String words) {
-        this.words = words;
+    Use(String description) {
+        this.description = description;
     }
 
     /** Its name in reports. */
-    public String words() {
-        return words;
+    public String description() {
+        return description;
     }
 }

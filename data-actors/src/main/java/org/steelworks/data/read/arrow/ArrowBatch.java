@@ -36,11 +36,11 @@ import org.steelworks.data.read.record.RowBytes;
  * runtime exception. Not thread-safe.
  */
 final class ArrowBatch {
-    private static final int DEEPEST = 64;
+    private static final int MAX_DEPTH = 64;
     private static final int VIEW_BYTES = 16;
-    private static final int LONGEST_INLINE_VIEW = 12;
+    private static final int MAX_INLINE_VIEW_BYTES = 12;
     private static final long DAY_MS = 86_400_000;
-    private static final int LARGEST_SCALE = 100;
+    private static final int MAX_SCALE = 100;
 
     /** Adds one value to a row, as JSON. */
     interface Values {
@@ -64,7 +64,7 @@ final class ArrowBatch {
     private int nodes;
     private int buffers;
     private int views;
-    private boolean loads;
+    private boolean loadBuffers;
 
     /** @param dictionaries the parts of each dictionary, by the index of their first value */
     ArrowBatch(ArrowMessages file, RecordBatch batch, Map<Long, NavigableMap<Integer, Column>> dictionaries) {
@@ -75,18 +75,18 @@ final class ArrowBatch {
 
     /** Returns the next column. If {@code wanted} is false, its buffers are skipped and the result must not be used. */
     Column next(Field field, boolean wanted) throws IOException {
-        loads = wanted;
+        loadBuffers = wanted;
         return column(field, field.dictionary() != null, false, 0);
     }
 
     /** The values of a dictionary batch. */
     Column dictionary(Field field) throws IOException {
-        loads = true;
+        loadBuffers = true;
         return column(field, false, false, 0);
     }
 
     private Column column(Field field, boolean encoded, boolean omitsNulls, int depth) throws IOException {
-        if (depth > DEEPEST) {
+        if (depth > MAX_DEPTH) {
             throw ArrowMessages.damaged();
         }
         FieldNode node = batch.nodes(Objects.checkIndex(nodes++, batch.nodesLength()));
@@ -147,7 +147,7 @@ final class ArrowBatch {
             case Type.Decimal -> decimals((Decimal) field.type(new Decimal()), data);
             case Type.FloatingPoint -> {
                 short precision = ((FloatingPoint) field.type(new FloatingPoint())).precision();
-                if (precision == Precision.HALF && loads) {
+                if (precision == Precision.HALF && loadBuffers) {
                     throw unsupported(field);
                 }
                 yield (index, row) -> row.literal(
@@ -166,7 +166,7 @@ final class ArrowBatch {
 
     private static Values decimals(Decimal type, ByteBuffer data) throws DamagedInput {
         int width = type.bitWidth() / Byte.SIZE;
-        if (width < 1 || width > 32 || type.scale() < -LARGEST_SCALE || type.scale() > LARGEST_SCALE) {
+        if (width < 1 || width > 32 || type.scale() < -MAX_SCALE || type.scale() > MAX_SCALE) {
             throw ArrowMessages.damaged();
         }
         return (index, row) -> {
@@ -215,7 +215,7 @@ final class ArrowBatch {
         return index -> {
             int at = VIEW_BYTES * index;
             int length = heads.getInt(at);
-            return length <= LONGEST_INLINE_VIEW
+            return length <= MAX_INLINE_VIEW_BYTES
                     ? copy(heads, at + 4, length)
                     : copy(data.get(heads.getInt(at + 8)), heads.getInt(at + 12), length);
         };
@@ -295,7 +295,7 @@ final class ArrowBatch {
 
     private ByteBuffer buffer() throws IOException {
         int number = Objects.checkIndex(buffers++, batch.buffersLength());
-        return loads ? file.buffer(batch.buffers(number), batch.compression()) : null;
+        return loadBuffers ? file.buffer(batch.buffers(number), batch.compression()) : null;
     }
 
     private static boolean bit(ByteBuffer bits, int index) {

@@ -21,9 +21,9 @@ import org.steelworks.data.read.record.ExpansionLimit;
 /** The messages of an Arrow file in order, and the buffers of the current one. Not thread-safe. */
 final class ArrowMessages implements Closeable {
     private static final int CONTINUATION = -1;
-    private static final int LONGEST_METADATA = 64 << 20;
+    private static final int MAX_METADATA_BYTES = 64 << 20;
     /** Larger buffers are mapped instead of copied. */
-    private static final int LONGEST_COPY = 8 << 20;
+    private static final int MAX_COPY_BYTES = 8 << 20;
     /** The expanded buffers of one batch are in memory together. */
     private static final long BATCH_MEMORY = 1L << 30;
 
@@ -59,7 +59,7 @@ final class ArrowMessages implements Closeable {
             position = size;
             return null;
         }
-        if (length < 0 || length > LONGEST_METADATA) {
+        if (length < 0 || length > MAX_METADATA_BYTES) {
             throw damaged();
         }
         Message message = Message.getRootAsMessage(bytes(position, length));
@@ -78,12 +78,12 @@ final class ArrowMessages implements Closeable {
     }
 
     /** @param compression null for none */
-    ByteBuffer buffer(Buffer place, BodyCompression compression) throws IOException {
-        if (place.offset() < 0 || place.length() < 0 || place.length() > position - body - place.offset()) {
+    ByteBuffer buffer(Buffer location, BodyCompression compression) throws IOException {
+        if (location.offset() < 0 || location.length() < 0 || location.length() > position - body - location.offset()) {
             throw damaged();
         }
-        ByteBuffer stored = bytes(body + place.offset(), place.length());
-        if (compression == null || place.length() == 0) {
+        ByteBuffer stored = bytes(body + location.offset(), location.length());
+        if (compression == null || location.length() == 0) {
             return stored;
         }
         long length = stored.getLong();
@@ -98,11 +98,11 @@ final class ArrowMessages implements Closeable {
         }
         expansionLeft -= length;
         memoryLeft -= length;
-        byte[] packed = new byte[stored.remaining()];
-        stored.get(packed);
+        byte[] compressed = new byte[stored.remaining()];
+        stored.get(compressed);
         try (InputStream in = compression.codec() == CompressionType.ZSTD
-                ? new ZstdInputStream(new ByteArrayInputStream(packed))
-                : new FramedLZ4CompressorInputStream(new ByteArrayInputStream(packed))) {
+                ? new ZstdInputStream(new ByteArrayInputStream(compressed))
+                : new FramedLZ4CompressorInputStream(new ByteArrayInputStream(compressed))) {
             return ByteBuffer.wrap(in.readNBytes((int) length)).order(ByteOrder.LITTLE_ENDIAN);
         } catch (IOException e) {
             throw damaged();
@@ -116,7 +116,7 @@ final class ArrowMessages implements Closeable {
         if (length > Integer.MAX_VALUE) {
             throw batchTooLarge();
         }
-        if (length > LONGEST_COPY) {
+        if (length > MAX_COPY_BYTES) {
             return file.map(FileChannel.MapMode.READ_ONLY, from, length).order(ByteOrder.LITTLE_ENDIAN);
         }
         ByteBuffer bytes = ByteBuffer.allocate((int) length).order(ByteOrder.LITTLE_ENDIAN);
@@ -142,7 +142,7 @@ final class ArrowMessages implements Closeable {
 
     static DamagedInput tooLarge() {
         return new DamagedInput(
-                "the Arrow file expands to more than " + ExpansionLimit.DESCRIBED + "; save it as JSON lines");
+                "the Arrow file expands to more than " + ExpansionLimit.DESCRIPTION + "; save it as JSON lines");
     }
 
     private static DamagedInput truncated() {

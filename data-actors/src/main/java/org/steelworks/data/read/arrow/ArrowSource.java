@@ -25,11 +25,11 @@ import org.steelworks.data.read.record.RowBytes;
 /** The rows of an Arrow file as JSON objects. One batch and the dictionaries are in memory. Not thread-safe. */
 public final class ArrowSource implements RecordSource {
     /** The limit on fields at all nesting levels. A corrupt schema may be cyclic. */
-    private static final int MOST_FIELDS = 1 << 16;
+    private static final int MAX_FIELDS = 1 << 16;
 
     private final ArrowMessages file;
     private final Predicate<String> wanted;
-    private final int longest;
+    private final int maxRowBytes;
     private final RowBytes row;
     private final List<Field> fields = new ArrayList<>();
     private final List<String> names = new ArrayList<>();
@@ -42,11 +42,11 @@ public final class ArrowSource implements RecordSource {
     private long bytesLeft;
     private boolean ended;
 
-    private ArrowSource(ArrowMessages file, Predicate<String> wanted, int longest) {
+    private ArrowSource(ArrowMessages file, Predicate<String> wanted, int maxRowBytes) {
         this.file = file;
         this.wanted = wanted;
-        this.longest = longest;
-        this.row = new RowBytes(longest);
+        this.maxRowBytes = maxRowBytes;
+        this.row = new RowBytes(maxRowBytes);
         this.bytesLeft = ExpansionLimit.of(file.size());
     }
 
@@ -54,11 +54,11 @@ public final class ArrowSource implements RecordSource {
      * Opens a file and reads its schema.
      *
      * @param wanted which columns to read
-     * @param longest the maximum row size, in bytes
+     * @param maxRowBytes the maximum row size, in bytes
      * @throws DamagedInput if nothing can be read
      */
-    public static ArrowSource open(Path path, Predicate<String> wanted, int longest) throws IOException {
-        ArrowSource source = new ArrowSource(new ArrowMessages(path), wanted, longest);
+    public static ArrowSource open(Path path, Predicate<String> wanted, int maxRowBytes) throws IOException {
+        ArrowSource source = new ArrowSource(new ArrowMessages(path), wanted, maxRowBytes);
         try {
             source.readSchema();
             return source;
@@ -80,14 +80,14 @@ public final class ArrowSource implements RecordSource {
         if (schema.endianness() != Endianness.Little) {
             throw new DamagedInput("the Arrow file is big-endian; save the table as Parquet");
         }
-        for (int i = 0; i < schema.fieldsLength() && i <= MOST_FIELDS; i++) {
+        for (int i = 0; i < schema.fieldsLength() && i <= MAX_FIELDS; i++) {
             fields.add(schema.fields(i));
             names.add(String.valueOf(schema.fields(i).name()));
         }
         List<Field> all = new ArrayList<>(fields);
         for (int i = 0; i < all.size(); i++) {
             Field field = all.get(i);
-            if (field.childrenLength() > MOST_FIELDS - all.size()) {
+            if (field.childrenLength() > MAX_FIELDS - all.size()) {
                 throw ArrowMessages.damaged();
             }
             for (int child = 0; child < field.childrenLength(); child++) {
@@ -112,14 +112,14 @@ public final class ArrowSource implements RecordSource {
             }
             return ended ? null : nextRow();
         } catch (DamagedInput e) {
-            return last(e);
+            return fatalError(e);
         } catch (RuntimeException e) {
             // Offsets and lengths are checked where they are used.
-            return last(ArrowMessages.damaged());
+            return fatalError(ArrowMessages.damaged());
         }
     }
 
-    private RawLine last(DamagedInput damage) {
+    private RawLine fatalError(DamagedInput damage) {
         ended = true;
         return new RawLine(rows + 1, rows++, new byte[0], damage.getMessage(), true);
     }
@@ -139,7 +139,7 @@ public final class ArrowSource implements RecordSource {
         }
         return tooLong
                 ? new RawLine(
-                        rows + 1, rows++, RawLine.excerpt(bytes), "the row has more than " + longest + " bytes", false)
+                        rows + 1, rows++, RawLine.excerpt(bytes), "the row has more than " + maxRowBytes + " bytes", false)
                 : new RawLine(rows + 1, rows++, bytes, "", false);
     }
 

@@ -13,11 +13,11 @@ final class BaiduQaReader implements RawReader {
     public RawRecord read(JsonNode record) throws MalformedRecord {
         String question = SourceText.clean(Fields.text(record, "title"));
         String answer = SourceText.clean(Fields.text(record, "answer"));
-        return SourceText.checked(ChatText.single(question, answer));
+        return SourceText.keepIfLongEnough(ChatText.single(question, answer));
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
-        return Fields.besides(record, "title", "answer");
+    public List<String> omittedFields(JsonNode record) {
+        return Fields.nonEmptyExcept(record, "title", "answer");
     }
 }

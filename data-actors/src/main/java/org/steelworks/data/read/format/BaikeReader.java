@@ -27,11 +27,11 @@ final class BaikeReader implements RawReader {
                     .append(COLON)
                     .append(SourceText.clean(Fields.text(section, "content")));
         }
-        return SourceText.checked(text.toString());
+        return SourceText.keepIfLongEnough(text.toString());
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
-        return Fields.besides(record, "title", "summary", "sections");
+    public List<String> omittedFields(JsonNode record) {
+        return Fields.nonEmptyExcept(record, "title", "summary", "sections");
     }
 }

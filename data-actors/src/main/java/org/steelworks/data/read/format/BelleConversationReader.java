@@ -37,28 +37,28 @@ final class BelleConversationReader implements RawReader {
                 answers.add(SourceText.clean(Fields.text(item, "value")));
             }
         }
-        return SourceText.checked(chat.conversation(questions, answers));
+        return SourceText.keepIfLongEnough(chat.conversation(questions, answers));
     }
 
-    private static boolean isQuestion(int place, String from) {
-        return place % 2 == 0 && from.equals("human");
+    private static boolean isQuestion(int index, String from) {
+        return index % 2 == 0 && from.equals("human");
     }
 
-    private static boolean isAnswer(int place, String from) {
-        return place % 2 == 1 && from.equals("assistant");
+    private static boolean isAnswer(int index, String from) {
+        return index % 2 == 1 && from.equals("assistant");
     }
 
     /** Returns the unused fields, and the unpaired turns labeled by speaker. */
     @Override
-    public List<String> leftOut(JsonNode record) {
-        List<String> names = new ArrayList<>(Fields.besides(record, "conversations"));
+    public List<String> omittedFields(JsonNode record) {
+        List<String> names = new ArrayList<>(Fields.nonEmptyExcept(record, "conversations"));
         JsonNode items = record.path("conversations");
         List<String> questions = new ArrayList<>();
         List<String> answers = new ArrayList<>();
         for (int i = 0; i < items.size(); i++) {
             String from = items.get(i).path("from").asText();
-            List<String> to = isQuestion(i, from) ? questions : isAnswer(i, from) ? answers : names;
-            to.add("conversations, a turn of " + from);
+            List<String> target = isQuestion(i, from) ? questions : isAnswer(i, from) ? answers : names;
+            target.add("conversations, a turn of " + from);
         }
         int pairs = Math.min(questions.size(), answers.size());
         names.addAll(questions.subList(pairs, questions.size()));

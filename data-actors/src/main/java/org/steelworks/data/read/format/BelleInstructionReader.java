@@ -18,11 +18,11 @@ final class BelleInstructionReader implements RawReader {
             return new RawRecord.Skipped("no key \"instruction\"");
         }
         String instruction = SourceText.clean(Fields.text(record, "instruction"));
-        return SourceText.checked(instruction + "\n" + SourceText.clean(Fields.text(record, "output")));
+        return SourceText.keepIfLongEnough(instruction + "\n" + SourceText.clean(Fields.text(record, "output")));
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
-        return Fields.besides(record, "instruction", "output");
+    public List<String> omittedFields(JsonNode record) {
+        return Fields.nonEmptyExcept(record, "instruction", "output");
     }
 }

@@ -5,7 +5,7 @@ import org.steelworks.data.read.record.ReadingRules;
 
 /** Formats questions and conversations as chat text, as Steel-LLM does. Immutable and thread-safe. */
 final class ChatText {
-    private static final String STRIPPED_BY_ORIGINAL = "<|im_end>\n";
+    private static final String COMPAT_STRIP_CHARS = "<|im_end>\n";
 
     private final ReadingRules rules;
 
@@ -15,10 +15,10 @@ final class ChatText {
 
     /** Formats one question and its answer. The final end-of-turn token is omitted, because packing appends it. */
     static String single(String question, String answer) {
-        String open = SourceText.turn("assistant", answer);
+        String answerTurn = SourceText.turn("assistant", answer);
         return SourceText.SYSTEM_TURN
                 + SourceText.turn("user", question)
-                + open.substring(0, open.length() - SourceText.TURN_END.length());
+                + answerTurn.substring(0, answerTurn.length() - SourceText.TURN_END.length());
     }
 
     /** Pairs question i with answer i, and drops unpaired turns. The final end-of-turn token is omitted. */
@@ -35,7 +35,7 @@ final class ChatText {
             return text.substring(0, text.length() - SourceText.TURN_END.length());
         }
         int end = text.length();
-        while (end > 0 && STRIPPED_BY_ORIGINAL.indexOf(text.charAt(end - 1)) >= 0) {
+        while (end > 0 && COMPAT_STRIP_CHARS.indexOf(text.charAt(end - 1)) >= 0) {
             end--;
         }
         return text.substring(0, end);

@@ -14,11 +14,11 @@ final class FireflyReader implements RawReader {
         Fields.text(record, "kind");
         String input = SourceText.clean(Fields.text(record, "input"));
         String target = SourceText.clean(Fields.text(record, "target"));
-        return SourceText.checked(ChatText.single(input, target));
+        return SourceText.keepIfLongEnough(ChatText.single(input, target));
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
-        return Fields.besides(record, "input", "target");
+    public List<String> omittedFields(JsonNode record) {
+        return Fields.nonEmptyExcept(record, "input", "target");
     }
 }

@@ -29,11 +29,11 @@ final class MossReader implements RawReader {
             questions.add(SourceText.clean(Fields.text(turn, "human")));
             answers.add(SourceText.clean(Fields.text(turn, "assistant")));
         }
-        return SourceText.checked(chat.conversation(questions, answers));
+        return SourceText.keepIfLongEnough(chat.conversation(questions, answers));
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
-        return Fields.besides(record, "conversation");
+    public List<String> omittedFields(JsonNode record) {
+        return Fields.nonEmptyExcept(record, "conversation");
     }
 }

@@ -20,16 +20,16 @@ import org.steelworks.text.chat.Turns;
  * fields that often hold text.
  */
 public final class OrdinaryReader implements RawReader {
-    private static final List<String> TEXT = List.of("text", "文本", "正文");
-    private static final List<String> BODIES =
+    private static final List<String> TEXT_KEYS = List.of("text", "文本", "正文");
+    private static final List<String> BODY_KEYS =
             List.of("content", "body", "article", "document", "passage", "story", "raw_content", "markdown", "code");
     /** Fallback text fields. They are tried last, because they may also be part of a question or an answer. */
-    private static final List<String> OTHERS =
-            joined(BODIES, List.of("内容", "全文", "completion", "output", "response", "answer"));
+    private static final List<String> FALLBACK_KEYS =
+            concat(BODY_KEYS, List.of("内容", "全文", "completion", "output", "response", "answer"));
     /** The columns to read from a table. */
-    static final List<String> COLUMNS = joined(
+    static final List<String> COLUMNS = concat(
             List.of("text"),
-            BODIES,
+            BODY_KEYS,
             List.of(
                     "messages",
                     "conversations",
@@ -62,7 +62,7 @@ public final class OrdinaryReader implements RawReader {
             return new RawRecord.Text(named.get().textValue());
         }
         PlainKeys keys = PlainKeys.of(record);
-        JsonNode text = keys.first(TEXT);
+        JsonNode text = keys.first(TEXT_KEYS);
         if (isText(text)) {
             return new RawRecord.Text(text.textValue());
         }
@@ -72,26 +72,26 @@ public final class OrdinaryReader implements RawReader {
             // Packing appends the final end-of-turn token.
             return new RawRecord.Text(chat.substring(0, chat.length() - END.length()));
         }
-        JsonNode other = keys.first(OTHERS);
+        JsonNode other = keys.first(FALLBACK_KEYS);
         if (isText(other)) {
             return new RawRecord.Text(other.textValue());
         }
         if (turns.isPresent()) {
             return new RawRecord.Skipped("no turn has text");
         }
-        if (named.isPresent() || keys.hasAny(TEXT) || keys.hasAny(OTHERS)) {
+        if (named.isPresent() || keys.hasAny(TEXT_KEYS) || keys.hasAny(FALLBACK_KEYS)) {
             return blank(named.isPresent() ? field.name() : "text", named.orElse(text == null ? other : text));
         }
         throw new MalformedRecord("no field holds a text (" + names(record) + "); name it with --text-field");
     }
 
     /** Whether a field with this normalized name usually holds text. */
-    public static boolean isKnown(String plainName) {
-        return TEXT.contains(plainName) || OTHERS.contains(plainName) || Turns.isKnown(plainName);
+    public static boolean isKnown(String normalizedName) {
+        return TEXT_KEYS.contains(normalizedName) || FALLBACK_KEYS.contains(normalizedName) || Turns.isKnown(normalizedName);
     }
 
     @SafeVarargs
-    private static List<String> joined(List<String>... parts) {
+    private static List<String> concat(List<String>... parts) {
         return Stream.of(parts).flatMap(List::stream).toList();
     }
 

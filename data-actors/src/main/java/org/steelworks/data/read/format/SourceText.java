@@ -8,7 +8,7 @@ import org.steelworks.data.read.record.RawRecord;
 /** Steps that all Steel-LLM data sets share: field normalization, the minimum length filter and the chat template. */
 public final class SourceText {
     /** Shortest text kept, in code points. */
-    static final int SHORTEST = 20;
+    static final int MIN_LENGTH = 20;
 
     public static final String TOO_SHORT = "text shorter than 20 characters";
     static final String SYSTEM_TURN = "<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n";
@@ -26,8 +26,8 @@ public final class SourceText {
         return normalized.indexOf('\r') < 0 ? normalized : normalized.replace("\r", "");
     }
 
-    static RawRecord checked(String text) {
-        return text.codePointCount(0, text.length()) < SHORTEST
+    static RawRecord keepIfLongEnough(String text) {
+        return text.codePointCount(0, text.length()) < MIN_LENGTH
                 ? new RawRecord.Skipped(TOO_SHORT)
                 : new RawRecord.Text(text);
     }

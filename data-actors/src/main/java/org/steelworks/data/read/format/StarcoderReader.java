@@ -41,7 +41,7 @@ public final class StarcoderReader implements RawReader {
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
-        return Fields.besides(record, "content");
+    public List<String> omittedFields(JsonNode record) {
+        return Fields.nonEmptyExcept(record, "content");
     }
 }

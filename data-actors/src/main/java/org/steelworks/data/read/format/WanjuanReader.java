@@ -21,9 +21,9 @@ final class WanjuanReader implements RawReader {
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
+    public List<String> omittedFields(JsonNode record) {
         return record.has("content")
-                ? Fields.besides(record, "content")
-                : Fields.besides(record, FieldRule.EXAM.toArray(String[]::new));
+                ? Fields.nonEmptyExcept(record, "content")
+                : Fields.nonEmptyExcept(record, FieldRule.EXAM.toArray(String[]::new));
     }
 }

@@ -11,11 +11,11 @@ import org.steelworks.data.read.record.RawRecord;
 final class WikiReader implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        return SourceText.checked(SourceText.clean(Fields.text(record, "completion")));
+        return SourceText.keepIfLongEnough(SourceText.clean(Fields.text(record, "completion")));
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
-        return Fields.besides(record, "completion");
+    public List<String> omittedFields(JsonNode record) {
+        return Fields.nonEmptyExcept(record, "completion");
     }
 }

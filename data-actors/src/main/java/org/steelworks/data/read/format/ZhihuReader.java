@@ -22,8 +22,8 @@ public final class ZhihuReader implements RawReader {
     /** All four columns are required, although SOURCE is unused. */
     static final List<String> COLUMNS = List.of("INSTRUCTION", "RESPONSE", "SOURCE", "METADATA");
 
-    private static final String VOTED = "赞同 ";
-    private static final int FEWEST_VOTES = 100;
+    private static final String VOTE_PREFIX = "赞同 ";
+    private static final int MIN_VOTES = 100;
     private static final ObjectReader JSON = RecordParser.json();
 
     @Override
@@ -31,17 +31,17 @@ public final class ZhihuReader implements RawReader {
         for (String column : COLUMNS) {
             Fields.required(record, column);
         }
-        if (!hasVotes(metadata(record))) {
+        if (!hasEnoughVotes(metadata(record))) {
             return new RawRecord.Skipped(TOO_FEW_VOTES);
         }
         String question = SourceText.clean(Fields.text(record, "INSTRUCTION"));
         String answer = SourceText.clean(Fields.text(record, "RESPONSE"));
-        return SourceText.checked(ChatText.single(question, answer));
+        return SourceText.keepIfLongEnough(ChatText.single(question, answer));
     }
 
     @Override
-    public List<String> leftOut(JsonNode record) {
-        return Fields.besides(record, "INSTRUCTION", "RESPONSE");
+    public List<String> omittedFields(JsonNode record) {
+        return Fields.nonEmptyExcept(record, "INSTRUCTION", "RESPONSE");
     }
 
     private static JsonNode metadata(JsonNode record) throws MalformedRecord {
@@ -56,8 +56,8 @@ public final class ZhihuReader implements RawReader {
         }
     }
 
-    private static boolean hasVotes(JsonNode metadata) {
+    private static boolean hasEnoughVotes(JsonNode metadata) {
         JsonNode votes = metadata.path("upvotes");
-        return votes.isTextual() && PythonInteger.isAtLeast(votes.textValue().replace(VOTED, ""), FEWEST_VOTES);
+        return votes.isTextual() && PythonInteger.isAtLeast(votes.textValue().replace(VOTE_PREFIX, ""), MIN_VOTES);
     }
 }

@@ -26,7 +26,7 @@ record DatasetCard(List<JsonNode> configs) {
     static final String NAME = "README.md";
 
     /** The YAML parser's size limit. */
-    private static final int LONGEST = 3 << 20;
+    private static final int MAX_BYTES = 3 << 20;
 
     private static final Pattern HEADER = Pattern.compile("(?s)\\A\uFEFF?\\s*+---[ \\t]*+\\r?\\n(.*?\\n)---");
     private static final Pattern CONFIGS = Pattern.compile("(?m)^configs:");
@@ -37,7 +37,7 @@ record DatasetCard(List<JsonNode> configs) {
         List<JsonNode> all = new ArrayList<>();
         if (Files.isRegularFile(file) && Files.isReadable(file)) {
             try (InputStream in = Files.newInputStream(file)) {
-                Matcher header = HEADER.matcher(new String(in.readNBytes(LONGEST), StandardCharsets.UTF_8));
+                Matcher header = HEADER.matcher(new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8));
                 if (header.find() && CONFIGS.matcher(header.group(1)).find()) {
                     new YAMLMapper().readTree(header.group(1)).path("configs").forEach(all::add);
                 }
@@ -119,7 +119,7 @@ record DatasetCard(List<JsonNode> configs) {
                     case "**/" -> reached[i] || (earlier && c == '/');
                     case "**" -> reached[i] || earlier;
                     case "*" -> reached[i] || (i > 0 && next[i - 1] && c != '/');
-                    default -> i > 0 && reached[i - 1] && fits(token, c);
+                    default -> i > 0 && reached[i - 1] && matchesChar(token, c);
                 };
                 earlier |= reached[i];
                 any |= next[i];
@@ -129,7 +129,7 @@ record DatasetCard(List<JsonNode> configs) {
         return reached[path.length()];
     }
 
-    private static boolean fits(String token, char c) {
+    private static boolean matchesChar(String token, char c) {
         if (token.length() == 1) {
             return token.charAt(0) == c || (token.equals("?") && c != '/');
         }

@@ -30,30 +30,30 @@ public final class DatasetFolder {
     private static final String STATE = "state.json";
     private static final Set<String> METADATA =
             Set.of("dataset_info.json", "dataset_infos.json", "config.json", DICTIONARY);
-    private static final int LONGEST_METADATA = 16 << 20;
+    private static final int MAX_METADATA_BYTES = 16 << 20;
 
     private final Map<Path, Split> splits = new LinkedHashMap<>();
     /** The excluded files, each with its reason. */
     private final Map<Path, String> excluded = new LinkedHashMap<>();
 
-    private final PassedOver passedOver;
-    private Split named = Split.OTHER;
+    private final PassedOver skippedFiles;
+    private Split folderSplit = Split.OTHER;
     /** Whether metadata or shard names identify the folder as a data set, rather than keywords alone. */
     private boolean declared;
 
-    private DatasetFolder(PassedOver passedOver) {
-        this.passedOver = passedOver;
+    private DatasetFolder(PassedOver skippedFiles) {
+        this.skippedFiles = skippedFiles;
     }
 
     /**
      * Lists the files with rows in a folder, sorted by path.
      *
-     * @param passedOver collects the other files, and later the files of unused splits
+     * @param skippedFiles collects the other files, and later the files of unused splits
      */
-    public static DatasetFolder of(Path root, PassedOver passedOver) throws IOException {
-        DatasetFolder folder = new DatasetFolder(passedOver);
-        folder.assign(root, FolderFiles.of(root, ROWS, passedOver));
-        folder.excluded.forEach(passedOver::add);
+    public static DatasetFolder of(Path root, PassedOver skippedFiles) throws IOException {
+        DatasetFolder folder = new DatasetFolder(skippedFiles);
+        folder.assign(root, FolderFiles.of(root, ROWS, skippedFiles));
+        folder.excluded.forEach(skippedFiles::add);
         return folder;
     }
 
@@ -62,10 +62,10 @@ public final class DatasetFolder {
      *
      * @param depth 1 for the folder's own files
      */
-    public static List<Path> dataFiles(Path root, int depth, PassedOver passedOver) throws IOException {
-        DatasetFolder folder = new DatasetFolder(passedOver);
-        List<Path> files = folder.withoutMetadata(FolderFiles.of(root, depth, ROWS, passedOver));
-        folder.excluded.forEach(passedOver::add);
+    public static List<Path> dataFiles(Path root, int depth, PassedOver skippedFiles) throws IOException {
+        DatasetFolder folder = new DatasetFolder(skippedFiles);
+        List<Path> files = folder.withoutMetadata(FolderFiles.of(root, depth, ROWS, skippedFiles));
+        folder.excluded.forEach(skippedFiles::add);
         return files;
     }
 
@@ -73,13 +73,13 @@ public final class DatasetFolder {
      * Removes the held-out splits and the metadata from the files of a text corpus, if it is a data set. Other files stay,
      * because a name such as {@code evaluation.md} or {@code test/readme.txt} says nothing about a document.
      */
-    public static List<Path> withoutHeldOut(Path root, List<Path> files, PassedOver passedOver) throws IOException {
+    public static List<Path> withoutHeldOut(Path root, List<Path> files, PassedOver skippedFiles) throws IOException {
         if (!Files.isDirectory(root)) {
             return files;
         }
-        DatasetFolder folder = new DatasetFolder(passedOver);
+        DatasetFolder folder = new DatasetFolder(skippedFiles);
         folder.assign(
-                root, files.stream().filter(file -> ROWS.takes(name(file))).toList());
+                root, files.stream().filter(file -> ROWS.accepts(name(file))).toList());
         if (!folder.declared && !folder.has(Split.TRAIN)) {
             return files;
         }
@@ -88,11 +88,11 @@ public final class DatasetFolder {
             skipped.put(root.resolve(DatasetCard.NAME), "it describes the data set");
         }
         folder.splits.forEach((file, split) -> {
-            if (split.isHeldOut() && split != folder.named) {
-                skipped.put(file, why(split));
+            if (split.isHeldOut() && split != folder.folderSplit) {
+                skipped.put(file, skipReason(split));
             }
         });
-        files.stream().filter(skipped::containsKey).forEach(file -> passedOver.add(file, skipped.get(file)));
+        files.stream().filter(skipped::containsKey).forEach(file -> skippedFiles.add(file, skipped.get(file)));
         return files.stream().filter(file -> !skipped.containsKey(file)).toList();
     }
 
@@ -117,14 +117,14 @@ public final class DatasetFolder {
         });
         Path last = root.toAbsolutePath().normalize().getFileName();
         boolean isKeyword = last != null && Split.words(last.toString()).size() == 1;
-        named = isKeyword && !has(Split.TRAIN) ? Split.of(last.toString()) : Split.OTHER;
+        folderSplit = isKeyword && !has(Split.TRAIN) ? Split.of(last.toString()) : Split.OTHER;
     }
 
     private Map<String, String> declaredSplits(Path root, List<String> paths) throws IOException {
-        DatasetCard card = DatasetCard.in(root, passedOver);
+        DatasetCard card = DatasetCard.in(root, skippedFiles);
         Map<String, String> names = card.splits(paths);
         if (!names.isEmpty() && card.configs().size() > 1) {
-            passedOver.addPart(
+            skippedFiles.addPart(
                     root.resolve(DatasetCard.NAME),
                     "none of its " + card.configs().size()
                             + " configs is the default, so all are read; name a subfolder or a file to read only one");
@@ -180,7 +180,7 @@ public final class DatasetFolder {
             return MissingNode.getInstance();
         }
         try (InputStream in = Files.newInputStream(file)) {
-            return RecordParser.json().readTree(in.readNBytes(LONGEST_METADATA));
+            return RecordParser.json().readTree(in.readNBytes(MAX_METADATA_BYTES));
         } catch (JsonProcessingException | CharConversionException e) {
             return MissingNode.getInstance();
         }
@@ -192,7 +192,7 @@ public final class DatasetFolder {
 
     /** Whether the folder has a validation split besides its training files. */
     public boolean hasValidation() {
-        return has(Split.VALIDATION) && named != Split.VALIDATION;
+        return has(Split.VALIDATION) && folderSplit != Split.VALIDATION;
     }
 
     /**
@@ -205,10 +205,10 @@ public final class DatasetFolder {
         boolean isDivided = declared || has(Split.TEST) || has(Split.VALIDATION);
         Predicate<Split> used = has(Split.TRAIN) && isDivided
                 ? split -> split == Split.TRAIN
-                : split -> !split.isHeldOut() || split == named;
+                : split -> !split.isHeldOut() || split == folderSplit;
         splits.forEach((file, split) -> {
             if (!used.test(split) && !(validates && split == Split.VALIDATION)) {
-                passedOver.add(file, why(split));
+                skippedFiles.add(file, skipReason(split));
             }
         });
         return of(used);
@@ -218,7 +218,7 @@ public final class DatasetFolder {
     public List<Path> forValidation() {
         Split first = has(Split.VALIDATION) ? Split.VALIDATION : Split.TEST;
         Predicate<Split> used = split -> split == first || !has(first) || (split == Split.OTHER && !has(Split.TRAIN));
-        of(used.negate()).forEach(file -> passedOver.add(file, "it is not in the split that is used for validation"));
+        of(used.negate()).forEach(file -> skippedFiles.add(file, "it is not in the split that is used for validation"));
         return of(used);
     }
 
@@ -239,7 +239,7 @@ public final class DatasetFolder {
                 .toList();
     }
 
-    private static String why(Split split) {
+    private static String skipReason(Split split) {
         return (split == Split.TEST
                         ? "it is in the test split"
                         : split == Split.VALIDATION ? "it is in the validation split" : "it is not in the train split")

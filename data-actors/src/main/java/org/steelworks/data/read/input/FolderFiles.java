@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 /** Lists the input files of a folder recursively. */
 public final class FolderFiles {
     /** Metadata files that file managers and archivers create. */
-    private static final Set<String> NOBODYS = Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx");
+    private static final Set<String> JUNK_NAMES = Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx");
     private static final Pattern ARCHIVE = Pattern.compile("(?i)\\.(zip|7z|rar|tar|tgz|tar\\.[a-z0-9]+)\\z");
 
     private static final Pattern OTHER_WORKBOOK = Pattern.compile("(?i)\\.(xls|xlsb|ods|numbers)\\z");
@@ -28,15 +28,15 @@ public final class FolderFiles {
      * Returns the files that match the name rule, sorted by path.
      *
      * @param root a folder, or a single file, which is accepted regardless of its name
-     * @param passedOver collects the skipped files
+     * @param skippedFiles collects the skipped files
      * @throws NoSuchFileException if the root does not exist
      */
-    public static List<Path> of(Path root, NameRule names, PassedOver passedOver) throws IOException {
-        return of(root, Integer.MAX_VALUE, names, passedOver);
+    public static List<Path> of(Path root, NameRule names, PassedOver skippedFiles) throws IOException {
+        return of(root, Integer.MAX_VALUE, names, skippedFiles);
     }
 
     /** Lists the matching files down to {@code depth}. Depth 1 covers only the folder's direct children. */
-    static List<Path> of(Path root, int depth, NameRule names, PassedOver passedOver) throws IOException {
+    static List<Path> of(Path root, int depth, NameRule names, PassedOver skippedFiles) throws IOException {
         if (!Files.exists(root)) {
             throw new NoSuchFileException(root.toString());
         }
@@ -52,11 +52,11 @@ public final class FolderFiles {
                 if (folder.equals(start)) {
                     return FileVisitResult.CONTINUE;
                 }
-                if (isNobodys(folder)) {
+                if (isJunk(folder)) {
                     return FileVisitResult.SKIP_SUBTREE;
                 }
                 if (folder.getFileName().toString().startsWith(".")) {
-                    passedOver.add(root.resolve(start.relativize(folder)), "it is a hidden folder");
+                    skippedFiles.add(root.resolve(start.relativize(folder)), "it is a hidden folder");
                     return FileVisitResult.SKIP_SUBTREE;
                 }
                 return FileVisitResult.CONTINUE;
@@ -65,21 +65,21 @@ public final class FolderFiles {
             @Override
             public FileVisitResult visitFile(Path visited, BasicFileAttributes attributes) {
                 Path path = root.resolve(start.relativize(visited));
-                if (isNobodys(path)) {
+                if (isJunk(path)) {
                     return FileVisitResult.CONTINUE;
                 }
                 if (!Files.isRegularFile(path)) {
-                    passedOver.add(path, noFile(path, attributes));
-                } else if (names.takes(path.getFileName().toString())) {
+                    skippedFiles.add(path, nonFileReason(path, attributes));
+                } else if (names.accepts(path.getFileName().toString())) {
                     found.add(path);
                 } else if (OTHER_WORKBOOK.matcher(path.toString()).find()) {
-                    passedOver.add(path, "this spreadsheet format is not supported; save it as .xlsx or CSV");
+                    skippedFiles.add(path, "this spreadsheet format is not supported; save it as .xlsx or CSV");
                 } else {
-                    passedOver.add(
+                    skippedFiles.add(
                             path,
                             ARCHIVE.matcher(path.toString()).find()
                                     ? "it is an archive; extract it to have its files read"
-                                    : "its name does not " + names.described());
+                                    : "its name does not " + names.describe());
                 }
                 return FileVisitResult.CONTINUE;
             }
@@ -89,7 +89,7 @@ public final class FolderFiles {
                 if (path.equals(start)) {
                     throw cause;
                 }
-                passedOver.add(path, "permission to read it is denied; check its permissions");
+                skippedFiles.add(path, "permission to read it is denied; check its permissions");
                 return FileVisitResult.CONTINUE;
             }
         });
@@ -97,7 +97,7 @@ public final class FolderFiles {
         return found;
     }
 
-    private static String noFile(Path path, BasicFileAttributes attributes) {
+    private static String nonFileReason(Path path, BasicFileAttributes attributes) {
         if (!attributes.isSymbolicLink()) {
             return attributes.isDirectory() ? "it is a subfolder" : "it is not a regular file";
         }
@@ -106,8 +106,8 @@ public final class FolderFiles {
                 : "it is a broken link";
     }
 
-    private static boolean isNobodys(Path path) {
+    private static boolean isJunk(Path path) {
         String name = path.getFileName().toString();
-        return name.startsWith("._") || name.startsWith("~$") || NOBODYS.contains(name.toLowerCase(Locale.ROOT));
+        return name.startsWith("._") || name.startsWith("~$") || JUNK_NAMES.contains(name.toLowerCase(Locale.ROOT));
     }
 }

@@ -29,12 +29,12 @@ import org.steelworks.text.encoding.EncodingSample;
  *
  * @param source the file name, whose extension selects the compression
  * @param texts the options for text files
- * @param longest the maximum record size in bytes. It matches the reader's limit, so that any readable record can be
+ * @param maxRecordBytes the maximum record size in bytes. It matches the reader's limit, so that any readable record can be
  *     detected
  */
-public record FormatScan(String source, Path path, TextField field, TextFiles texts, int longest) {
-    private static final String NAME_IT = "name the encoding with --encoding";
-    private static final String CHOOSE_IT = "say which with --encoding, or save it as UTF-8";
+public record FormatScan(String source, Path path, TextField field, TextFiles texts, int maxRecordBytes) {
+    private static final String UNKNOWN_ENCODING_HINT = "name the encoding with --encoding";
+    private static final String AMBIGUOUS_ENCODING_HINT = "say which with --encoding, or save it as UTF-8";
 
     /** The detection result. */
     public record Found(RawFormat format, Container container, Encoding encoding) {}
@@ -64,7 +64,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
     }
 
     public Found found() throws IOException, NotRead {
-        if (ends("docx?|odt|rtf|epub|pdf")) {
+        if (hasExactExtension("docx?|odt|rtf|epub|pdf")) {
             return new Found(RawFormat.OFFICE, Container.OFFICE, Encoding.UTF_8);
         }
         Container first = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
@@ -75,10 +75,10 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         if (first == Container.WARC) {
             return new Found(RawFormat.WARC, first, Encoding.UTF_8);
         }
-        if (named("html?|xhtml")) {
+        if (hasExtension("html?|xhtml")) {
             return ofPage();
         }
-        Encoding encoding = first == Container.ARCHIVE ? Encoding.UTF_8 : encoding(NAME_IT, CHOOSE_IT);
+        Encoding encoding = first == Container.ARCHIVE ? Encoding.UTF_8 : encoding(UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT);
         Container container = encoding == Encoding.UTF_8
                 ? first
                 : Container.of(source, path, RawFormat.AUTO, encoding, ReadingRules.CORRECTED);
@@ -95,38 +95,38 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
             return new Found(RawFormat.PAGE, Container.HTML, texts.encoding());
         }
         try (InputStream in = RawFile.beforeDamage(source, path)) {
-            EncodingRule.Decision decision = PageEncoding.decide(in.readNBytes(longest), "");
-            return new Found(RawFormat.PAGE, Container.HTML, decided(decision, NAME_IT, CHOOSE_IT));
+            EncodingRule.Decision decision = PageEncoding.decide(in.readNBytes(maxRecordBytes), "");
+            return new Found(RawFormat.PAGE, Container.HTML, decided(decision, UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT));
         }
     }
 
     /**
      * Returns the configured encoding, or detects it from the content.
      *
-     * @param unknown the hint for the user if no encoding fits
-     * @param uncertain the hint for the user if several are likely
+     * @param unknownHint the hint for the user if no encoding fits
+     * @param ambiguousHint the hint for the user if several are likely
      */
-    private Encoding encoding(String unknown, String uncertain) throws IOException, NotRead {
+    private Encoding encoding(String unknownHint, String ambiguousHint) throws IOException, NotRead {
         if (texts.encoding() != null) {
             return texts.encoding();
         }
         try (InputStream in = RawFile.beforeDamage(source, path)) {
-            return decided(EncodingRule.decide(EncodingSample.of(in)), unknown, uncertain);
+            return decided(EncodingRule.decide(EncodingSample.of(in)), unknownHint, ambiguousHint);
         }
     }
 
-    private static Encoding decided(EncodingRule.Decision decision, String unknown, String uncertain) throws NotRead {
+    private static Encoding decided(EncodingRule.Decision decision, String unknownHint, String ambiguousHint) throws NotRead {
         if (decision.encoding() != null) {
             return decision.encoding();
         }
         throw new NotRead(
                 decision.candidates().isEmpty()
-                        ? "it is not text, or its encoding is unknown; " + unknown + " if it is text, without NUL bytes"
+                        ? "it is not text, or its encoding is unknown; " + unknownHint + " if it is text, without NUL bytes"
                         : "its encoding is not certain; it may be "
                                 + decision.candidates().stream()
                                         .map(Encoding::key)
                                         .collect(Collectors.joining(" or "))
-                                + ": " + uncertain);
+                                + ": " + ambiguousHint);
     }
 
     private RawFormat ofTable(Container container) throws IOException, NotRead {
@@ -140,7 +140,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
     }
 
     private RawFormat ofRecords(Container container, Encoding encoding) throws IOException, NotRead {
-        if (named("txt|text|md|markdown|rst|log|tex|org")) {
+        if (hasExtension("txt|text|md|markdown|rst|log|tex|org")) {
             return ofText(container, encoding);
         }
         First first = first(container, encoding);
@@ -166,7 +166,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         if (found.container() != Container.CSV && found.container() != Container.WORKBOOK) {
             return List.of();
         }
-        Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(found.encoding());
+        Reading reading = Reading.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(found.encoding());
         try (RecordSource records = OpenRecords.open(
                         path, source, found.container(), found.format().columns(field), reading)
                 .records()) {
@@ -180,15 +180,15 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
      * (all lines, in markup files).
      */
     private RawFormat ofText(Container container, Encoding encoding) throws IOException {
-        Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(encoding);
-        boolean markup = !named("txt|text|log");
+        Reading reading = Reading.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(encoding);
+        boolean markup = !hasExtension("txt|text|log");
         List<RawFormat> formats = new ArrayList<>();
         int objects = 0;
         int others = 0;
         try (RecordSource records =
                 OpenRecords.open(path, source, container, List.of(), reading).records()) {
             for (RawLine record = records.next();
-                    record != null && objects + others < FormatDetection.RECORDS;
+                    record != null && objects + others < FormatDetection.MAX_PROBE_RECORDS;
                     record = records.next()) {
                 Optional<RawFormat> format = FormatDetection.of(record, field);
                 format.ifPresent(formats::add);
@@ -203,12 +203,12 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         return holdsRecords ? formats.get(0) : texts.document().format();
     }
 
-    private boolean named(String endings) {
-        return ends("(" + endings + ")(\\.(gz|zst|bz2|xz|zip))?");
+    private boolean hasExtension(String extensions) {
+        return hasExactExtension("(" + extensions + ")(\\.(gz|zst|bz2|xz|zip))?");
     }
 
-    private boolean ends(String endings) {
-        return Pattern.compile("\\.(" + endings + ")\\z", Pattern.CASE_INSENSITIVE)
+    private boolean hasExactExtension(String extensions) {
+        return Pattern.compile("\\.(" + extensions + ")\\z", Pattern.CASE_INSENSITIVE)
                 .matcher(source)
                 .find();
     }
@@ -218,8 +218,8 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         return RawFormat.JSONL;
     }
 
-    private static NotRead unknown(String looked) {
-        return new NotRead(looked + FormatDetection.LOOKED_FOR + "; name the format or the text field");
+    private static NotRead unknown(String messagePrefix) {
+        return new NotRead(messagePrefix + FormatDetection.EXPECTED_KEYS + "; name the format or the text field");
     }
 
     /**
@@ -227,7 +227,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
      * limit.
      */
     private First first(Container container, Encoding encoding) throws IOException {
-        Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(encoding);
+        Reading reading = Reading.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(encoding);
         List<String> columns =
                 container == Container.CSV || container == Container.WORKBOOK ? field.columns() : List.of();
         int readable = 0;
@@ -241,7 +241,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
                 } else {
                     unreadable++;
                 }
-                if (format.isPresent() || Math.max(readable, unreadable) == FormatDetection.RECORDS) {
+                if (format.isPresent() || Math.max(readable, unreadable) == FormatDetection.MAX_PROBE_RECORDS) {
                     return new First(format, readable, unreadable);
                 }
             }

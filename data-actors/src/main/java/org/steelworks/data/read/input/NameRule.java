@@ -17,7 +17,7 @@ public record NameRule(List<String> parts, boolean anywhere) {
     /** Accepts every name. */
     public static final NameRule ANY = new NameRule(List.of(""), false);
 
-    private static final List<String> PACKED = List.of("", ".gz", ".zst", ".bz2", ".xz", ".zip");
+    private static final List<String> COMPRESSION_SUFFIXES = List.of("", ".gz", ".zst", ".bz2", ".xz", ".zip");
 
     private static final String[] TEXTS = {".txt", ".text", ".md", ".markdown", ".rst", ".tex", ".org"};
     private static final List<String> OFFICE = List.of(".docx", ".doc", ".odt", ".rtf", ".epub", ".pdf");
@@ -29,7 +29,7 @@ public record NameRule(List<String> parts, boolean anywhere) {
     /** Files that consist of rows. */
     public static NameRule ofRows() {
         List<String> endings = new ArrayList<>(endings(false).parts());
-        endings.addAll(packed(".csv", ".tsv"));
+        endings.addAll(withCompression(".csv", ".tsv"));
         endings.addAll(TABLES);
         return new NameRule(List.copyOf(endings), false);
     }
@@ -38,52 +38,52 @@ public record NameRule(List<String> parts, boolean anywhere) {
         return switch (format) {
             case AUTO -> endings(rules == ReadingRules.CORRECTED);
             case JSONL, RECORDS -> endings(false);
-            case TXT, TXT_LINES -> new NameRule(packed(".txt"), false);
-            case DOCUMENT -> new NameRule(packed(TEXTS), false);
-            case PAGE -> new NameRule(packed(PAGES), false);
+            case TXT, TXT_LINES -> new NameRule(withCompression(".txt"), false);
+            case DOCUMENT -> new NameRule(withCompression(TEXTS), false);
+            case PAGE -> new NameRule(withCompression(PAGES), false);
             case OFFICE -> new NameRule(OFFICE, false);
-            case WARC -> new NameRule(packed(CRAWLS), false);
+            case WARC -> new NameRule(withCompression(CRAWLS), false);
             case ZHIHU, STARCODER -> new NameRule(List.of(".parquet"), true);
             case BAIKE, BAIDU_QA, BELLE_INSTRUCTION, BELLE_CONVERSATION, MOSS, FIREFLY, WIKI, WANJUAN, SKYPILE ->
                 new NameRule(List.of(".json"), true);
         };
     }
 
-    public boolean takes(String name) {
-        String small = name.toLowerCase(Locale.ROOT);
-        return parts.stream().anyMatch(part -> anywhere ? name.contains(part) : small.endsWith(part));
+    public boolean accepts(String name) {
+        String lowerName = name.toLowerCase(Locale.ROOT);
+        return parts.stream().anyMatch(part -> anywhere ? name.contains(part) : lowerName.endsWith(part));
     }
 
     /** Describes the rule as a verb phrase that completes "its name does not". */
-    public String described() {
+    public String describe() {
         if (anywhere) {
             return "contain " + String.join(", ", parts);
         }
         List<String> plain = parts.stream()
-                .filter(part -> PACKED.stream().noneMatch(packing -> !packing.isEmpty() && part.endsWith(packing)))
+                .filter(part -> COMPRESSION_SUFFIXES.stream().noneMatch(compression -> !compression.isEmpty() && part.endsWith(compression)))
                 .toList();
         return "end in " + String.join(", ", plain) + " (also compressed as .gz, .zst, .bz2, .xz or .zip)";
     }
 
     private static NameRule endings(boolean withTexts) {
-        List<String> endings = new ArrayList<>(packed(".json", ".jsonl"));
+        List<String> endings = new ArrayList<>(withCompression(".json", ".jsonl"));
         endings.add(".jsonl.tar.gz");
         endings.add(".parquet");
         endings.add(".arrow");
         if (withTexts) {
-            endings.addAll(packed(TEXTS));
-            endings.addAll(packed(PAGES));
-            endings.addAll(packed(CRAWLS));
-            endings.addAll(packed(".csv", ".tsv"));
+            endings.addAll(withCompression(TEXTS));
+            endings.addAll(withCompression(PAGES));
+            endings.addAll(withCompression(CRAWLS));
+            endings.addAll(withCompression(".csv", ".tsv"));
             endings.addAll(TABLES);
             endings.addAll(OFFICE);
         }
         return new NameRule(List.copyOf(endings), false);
     }
 
-    private static List<String> packed(String... endings) {
-        return PACKED.stream()
-                .flatMap(packing -> Stream.of(endings).map(ending -> ending + packing))
+    private static List<String> withCompression(String... endings) {
+        return COMPRESSION_SUFFIXES.stream()
+                .flatMap(compression -> Stream.of(endings).map(ending -> ending + compression))
                 .toList();
     }
 }

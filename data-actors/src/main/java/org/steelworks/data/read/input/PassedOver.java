@@ -13,33 +13,33 @@ public final class PassedOver {
     /** Reasons that differ only in numbers are grouped together. */
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 
-    private static final Pattern PARTICULARS = Pattern.compile("[0-9]+|\"[^\"]*\"");
+    private static final Pattern NUMBERS_AND_QUOTES = Pattern.compile("[0-9]+|\"[^\"]*\"");
 
     private record Cause(String why, List<Path> files) {}
 
     private final Map<String, Cause> causes = new LinkedHashMap<>();
     private final Map<String, Cause> parts = new LinkedHashMap<>();
 
-    /** @param why the reason as a clause, such as {@code it is empty} */
-    public void add(Path file, String why) {
-        causes.computeIfAbsent(NUMBERS.matcher(why).replaceAll("0"), kind -> new Cause(why, new ArrayList<>()))
+    /** @param reason the reason as a clause, such as {@code it is empty} */
+    public void add(Path file, String reason) {
+        causes.computeIfAbsent(NUMBERS.matcher(reason).replaceAll("0"), kind -> new Cause(reason, new ArrayList<>()))
                 .files()
                 .add(file);
     }
 
     /** Notes a part of a file that is not read, such as {@code skipped sheet "Notes"}. */
     public void addPart(Path file, String note) {
-        parts.computeIfAbsent(PARTICULARS.matcher(note).replaceAll("0"), kind -> new Cause(note, new ArrayList<>()))
+        parts.computeIfAbsent(NUMBERS_AND_QUOTES.matcher(note).replaceAll("0"), kind -> new Cause(note, new ArrayList<>()))
                 .files()
                 .add(file);
     }
 
     /** Returns one message per reason, most frequent first. */
-    public List<String> told() {
+    public List<String> summarize() {
         Stream<String> whole = causes.values().stream()
-                .sorted((one, other) ->
-                        Integer.compare(other.files().size(), one.files().size()))
-                .map(cause -> told(cause.why(), cause.files()));
+                .sorted((a, b) ->
+                        Integer.compare(b.files().size(), a.files().size()))
+                .map(cause -> summarize(cause.why(), cause.files()));
         Stream<String> partial = parts.values().stream()
                 .map(part -> ShownName.of(part.files().get(0)) + ": " + part.why()
                         + (part.files().size() == 1
@@ -48,9 +48,9 @@ public final class PassedOver {
         return Stream.concat(whole, partial).toList();
     }
 
-    private static String told(String why, List<Path> of) {
-        return of.size() == 1
-                ? ShownName.of(of.get(0)) + " was skipped: " + why
-                : String.format("%,d files were skipped, such as %s: %s", of.size(), ShownName.of(of.get(0)), why);
+    private static String summarize(String reason, List<Path> files) {
+        return files.size() == 1
+                ? ShownName.of(files.get(0)) + " was skipped: " + reason
+                : String.format("%,d files were skipped, such as %s: %s", files.size(), ShownName.of(files.get(0)), reason);
     }
 }

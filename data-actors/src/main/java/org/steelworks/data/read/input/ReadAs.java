@@ -13,21 +13,21 @@ public final class ReadAs {
     /** Records a file whose encoding was detected rather than configured. */
     public void add(String file, Encoding encoding) {
         if (encoding != Encoding.UTF_8) {
-            files.computeIfAbsent(encoding, none -> new ArrayList<>()).add(file);
+            files.computeIfAbsent(encoding, key -> new ArrayList<>()).add(file);
         }
     }
 
     /** Returns one message per encoding. */
-    public List<String> told() {
+    public List<String> summarize() {
         return files.entrySet().stream()
-                .map(one -> told(one.getValue(), one.getKey().key()))
+                .map(entry -> summarize(entry.getValue(), entry.getKey().key()))
                 .toList();
     }
 
-    private static String told(List<String> of, String encoding) {
-        String first = ShownName.of(of.get(0));
-        return of.size() == 1
+    private static String summarize(List<String> names, String encoding) {
+        String first = ShownName.of(names.get(0));
+        return names.size() == 1
                 ? first + " was read as " + encoding
-                : String.format("%,d files were read as %s, such as %s", of.size(), encoding, first);
+                : String.format("%,d files were read as %s, such as %s", names.size(), encoding, first);
     }
 }

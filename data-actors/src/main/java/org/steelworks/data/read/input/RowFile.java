@@ -30,7 +30,7 @@ import org.steelworks.text.encoding.Encoding;
  * cannot be read. Not thread-safe.
  */
 public final class RowFile {
-    private static final int LONGEST_ROW = 16 << 20;
+    private static final int MAX_ROW_BYTES = 16 << 20;
     private static final String LFS_POINTER = "version https://git-lfs";
     /** Matches the start of JSON after a byte order mark and whitespace, in any encoding. */
     private static final Pattern JSON_START = Pattern.compile("[^!-~]*+([{\\[]|$)");
@@ -70,12 +70,12 @@ public final class RowFile {
         }
         try {
             FormatScan.Found found =
-                    new FormatScan(name, path, TextField.TEXT, TextFiles.USUAL, LONGEST_ROW).ofObjects();
-            String small = name.toLowerCase(Locale.ROOT);
+                    new FormatScan(name, path, TextField.TEXT, TextFiles.DEFAULT, MAX_ROW_BYTES).ofObjects();
+            String lowerName = name.toLowerCase(Locale.ROOT);
             Container container = found.container();
-            if (small.endsWith(".parquet")) {
+            if (lowerName.endsWith(".parquet")) {
                 container = Container.TABLE;
-            } else if (small.endsWith(".txt") && container == Container.LINES) {
+            } else if (lowerName.endsWith(".txt") && container == Container.LINES) {
                 // Excel saves tab-separated tables as .txt.
                 container = JSON_START.matcher(start).lookingAt() ? container : Container.CSV;
             }
@@ -108,17 +108,17 @@ public final class RowFile {
     /** Reads at most {@code limit} rows, and returns the number read. */
     public long forFirst(long limit, Rows rows) throws IOException {
         long count = 0;
-        Reading reading = Reading.whole(LONGEST_ROW, ReadingRules.CORRECTED).in(encoding);
+        Reading reading = Reading.whole(MAX_ROW_BYTES, ReadingRules.CORRECTED).withEncoding(encoding);
         OpenRecords open = OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, reading);
         try (RecordSource records = open.records()) {
             source = records;
             for (RawLine line = records.next(); line != null && count < limit; line = records.next()) {
                 // One record without bytes stands for the rest of a damaged Parquet row group.
                 if (!line.problem().isEmpty() && (line.last() || line.bytes().length == 0)) {
-                    boolean advised =
+                    boolean hasHint =
                             line.problem().matches(".*; (add|copy|decrypt|export|extract|open|remove|save|shorten) .*");
-                    throw new DamagedInput(ShownName.of(place(line.number()) + ": " + line.problem())
-                            + (advised ? "" : "; repair the file, or leave it out"));
+                    throw new DamagedInput(ShownName.of(location(line.number()) + ": " + line.problem())
+                            + (hasHint ? "" : "; repair the file, or leave it out"));
                 }
                 rows.accept(line);
                 count++;
@@ -128,7 +128,7 @@ public final class RowFile {
     }
 
     /** Formats the location of a row that has been read, for messages. Row 0 is the whole file. */
-    public String place(long row) {
+    public String location(long row) {
         String unit =
                 switch (container) {
                     case ARRAY -> "element";
@@ -136,8 +136,8 @@ public final class RowFile {
                     case CSV -> layout.exact() ? "line" : "row";
                     default -> "line";
                 };
-        Optional<String> own = source == null ? Optional.empty() : source.place(row);
-        return row == 0 ? path.toString() : path + ", " + own.orElse(unit + " " + row);
+        Optional<String> sourceLocation = source == null ? Optional.empty() : source.location(row);
+        return row == 0 ? path.toString() : path + ", " + sourceLocation.orElse(unit + " " + row);
     }
 
     /** Describes the content that the latest read skipped, and the encoding if it is not UTF-8. */

@@ -35,7 +35,7 @@ final class SplitRule {
     static Split byKeyword(String path) {
         String[] names = path.split("/", -1);
         String file = names[names.length - 1];
-        Split own = Split.of(file);
+        Split fileSplit = Split.of(file);
         boolean isOnlyKeyword =
                 Split.of(Split.words(file).get(0)).isHeldOut() && file.matches("[A-Za-z]+(-of-|[-_ 0-9])*+\\..*");
         for (int i = names.length - 2; i >= 0 && !isOnlyKeyword; i--) {
@@ -43,6 +43,6 @@ final class SplitRule {
                 return Split.of(names[i]);
             }
         }
-        return own;
+        return fileSplit;
     }
 }

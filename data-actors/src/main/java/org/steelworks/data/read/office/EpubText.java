@@ -50,7 +50,7 @@ final class EpubText {
             } catch (ZipParts.DamagedPart e) {
                 losses.add(e.getMessage());
             }
-            if (text.length() > OfficeText.LONGEST) {
+            if (text.length() > OfficeText.MAX_CHARS) {
                 throw OfficeText.tooLong();
             }
         }
@@ -84,7 +84,7 @@ final class EpubText {
 
     private static String chapter(String name, byte[] bytes) throws ZipParts.DamagedPart {
         Encoding encoding = PageEncoding.likeliest(bytes, "");
-        String html = withOwnEntities(PageEncoding.decode(bytes, encoding));
+        String html = expandDeclaredEntities(PageEncoding.decode(bytes, encoding));
         try {
             return PageText.ofChapter(EMPTY_ELEMENT.matcher(html).replaceAll(""), encoding);
         } catch (DamagedInput e) {
@@ -93,15 +93,15 @@ final class EpubText {
     }
 
     /** Replaces the entities that the chapter declares itself. */
-    private static String withOwnEntities(String html) {
+    private static String expandDeclaredEntities(String html) {
         Matcher declarations = DECLARATIONS.matcher(html).region(0, Math.min(html.length(), 1 << 17));
         if (!declarations.find()) {
             return html;
         }
         Map<String, String> entities = new HashMap<>();
-        ENTITY.matcher(declarations.group(1)).results().forEach(one -> entities.put(one.group(1), one.group(2)));
+        ENTITY.matcher(declarations.group(1)).results().forEach(match -> entities.put(match.group(1), match.group(2)));
         return REFERENCE
                 .matcher(html.substring(declarations.end()))
-                .replaceAll(one -> Matcher.quoteReplacement(entities.getOrDefault(one.group(1), one.group())));
+                .replaceAll(match -> Matcher.quoteReplacement(entities.getOrDefault(match.group(1), match.group())));
     }
 }

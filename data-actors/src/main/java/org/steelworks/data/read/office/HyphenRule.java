@@ -36,17 +36,17 @@ final class HyphenRule {
             Matcher word = WORD.matcher(line);
             while (word.find()) {
                 boolean fragment =
-                        (divided[0] && word.start() == 0) || (word.end() == line.length() - 1 && divides(line));
+                        (divided[0] && word.start() == 0) || (word.end() == line.length() - 1 && endsWithHyphen(line));
                 if (!fragment) {
                     counts.merge(word.group().toLowerCase(Locale.ROOT), 1, Integer::sum);
                 }
             }
-            divided[0] = divides(line);
+            divided[0] = endsWithHyphen(line);
         });
     }
 
     /** Whether the line ends in a hyphen that is attached to a word. */
-    static boolean divides(String line) {
+    static boolean endsWithHyphen(String line) {
         int last = line.length() - 1;
         return last > 0
                 && (line.charAt(last) == '-' || line.charAt(last) == '\u2010')
@@ -54,7 +54,7 @@ final class HyphenRule {
     }
 
     /** Returns the replacement for the hyphen and line break: nothing, a hyphen, or a hyphen and a space. */
-    String joint(String line, String next) {
+    String joiner(String line, String next) {
         int from = line.length() - 1;
         while (from > 0 && (Character.isLetterOrDigit(line.charAt(from - 1)) || line.charAt(from - 1) == '-')) {
             from--;
@@ -91,10 +91,10 @@ final class HyphenRule {
             // A long compound usually breaks at one of its hyphens.
             return true;
         }
-        boolean wordsOfTheirOwn =
+        boolean bothAreWords =
                 last.length() > 3 && first.length() > 3 && counts.containsKey(last) && counts.containsKey(first);
         return FIRST_PARTS.contains(last)
-                || (!CLOSED.contains(last) && (wordsOfTheirOwn || (last.length() > 2 && LAST_PARTS.contains(first))));
+                || (!CLOSED.contains(last) && (bothAreWords || (last.length() > 2 && LAST_PARTS.contains(first))));
     }
 
     private static Set<String> words(String words) {

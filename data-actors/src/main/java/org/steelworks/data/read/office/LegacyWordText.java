@@ -36,7 +36,7 @@ final class LegacyWordText {
         config.setIncludeHeadersAndFooters(false);
         ParseContext context = new ParseContext();
         context.set(OfficeParserConfig.class, config);
-        BodyContentHandler handler = new BodyContentHandler(OfficeText.LONGEST);
+        BodyContentHandler handler = new BodyContentHandler(OfficeText.MAX_CHARS);
         try (InputStream in =
                 start.startsWith("{\\rtf") ? TikaInputStream.get(withNotesLast(file)) : TikaInputStream.get(file)) {
             new AutoDetectParser().parse(in, handler, metadata, context);

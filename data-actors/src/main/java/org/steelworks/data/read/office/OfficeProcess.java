@@ -26,41 +26,41 @@ public final class OfficeProcess {
     private OfficeProcess() {}
 
     public static void main(String[] arguments) throws IOException {
-        DataInputStream asked = new DataInputStream(System.in);
-        DataOutputStream answers =
+        DataInputStream requests = new DataInputStream(System.in);
+        DataOutputStream replies =
                 new DataOutputStream(new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)));
         // Keep library output from corrupting the replies.
         System.setOut(System.err);
         while (true) {
             Path file;
             try {
-                file = Path.of(asked.readUTF());
+                file = Path.of(requests.readUTF());
             } catch (EOFException e) {
                 return;
             }
             OfficeText text;
             try {
-                text = OfficeText.of(file, () -> progress(answers));
+                text = OfficeText.of(file, () -> progress(replies));
             } catch (IOException | RuntimeException | StackOverflowError e) {
-                answers.writeByte(REASON);
-                write(reason(e), answers);
-                answers.flush();
+                replies.writeByte(REASON);
+                write(reason(e), replies);
+                replies.flush();
                 continue;
             }
-            answers.writeByte(TEXT);
-            write(text.text(), answers);
-            answers.writeInt(text.losses().size());
+            replies.writeByte(TEXT);
+            write(text.text(), replies);
+            replies.writeInt(text.losses().size());
             for (String loss : text.losses()) {
-                write(loss, answers);
+                write(loss, replies);
             }
-            answers.flush();
+            replies.flush();
         }
     }
 
-    private static void progress(DataOutputStream answers) {
+    private static void progress(DataOutputStream replies) {
         try {
-            answers.writeByte(PROGRESS);
-            answers.flush();
+            replies.writeByte(PROGRESS);
+            replies.flush();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -71,13 +71,13 @@ public final class OfficeProcess {
         if (failure instanceof FileSystemException) {
             return "it cannot be opened; check that it exists and may be read";
         }
-        boolean own = failure instanceof DamagedInput || failure instanceof ZipParts.DamagedPart;
-        return own ? failure.getMessage() : OfficeText.DAMAGED;
+        boolean hasUserMessage = failure instanceof DamagedInput || failure instanceof ZipParts.DamagedPart;
+        return hasUserMessage ? failure.getMessage() : OfficeText.DAMAGED;
     }
 
-    private static void write(String text, DataOutputStream answers) throws IOException {
+    private static void write(String text, DataOutputStream replies) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        answers.writeInt(bytes.length);
-        answers.write(bytes);
+        replies.writeInt(bytes.length);
+        replies.write(bytes);
     }
 }

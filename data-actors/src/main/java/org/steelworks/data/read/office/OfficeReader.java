@@ -22,25 +22,25 @@ import org.steelworks.core.io.ChildProcess;
  */
 public final class OfficeReader {
     private static final int MEMORY_MB = 768;
-    private static final long LONGEST_SECONDS = 120;
-    private static final long ENDING_SECONDS = 5;
+    private static final long TIMEOUT_SECONDS = 120;
+    private static final long EXIT_WAIT_SECONDS = 5;
     /** The exit code of -XX:+ExitOnOutOfMemoryError. */
     private static final int OUT_OF_MEMORY = 3;
 
-    private static final OfficeReader SHARED = new OfficeReader(LONGEST_SECONDS);
+    private static final OfficeReader SHARED = new OfficeReader(TIMEOUT_SECONDS);
 
-    private final long longestSeconds;
+    private final long timeoutSeconds;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "office-timer");
         thread.setDaemon(true);
         return thread;
     });
     private ChildProcess process;
-    private DataOutputStream questions;
-    private DataInputStream answers;
+    private DataOutputStream requests;
+    private DataInputStream replies;
 
-    OfficeReader(long longestSeconds) {
-        this.longestSeconds = longestSeconds;
+    OfficeReader(long timeoutSeconds) {
+        this.timeoutSeconds = timeoutSeconds;
     }
 
     /** Thrown if no text can be extracted. The message is a clause about the document. */
@@ -66,50 +66,50 @@ public final class OfficeReader {
         if (process == null || !process.isAlive()) {
             start();
         }
-        ChildProcess reading = process;
-        ScheduledFuture<?> end = timer.schedule(reading::kill, longestSeconds, TimeUnit.SECONDS);
+        ChildProcess child = process;
+        ScheduledFuture<?> watchdog = timer.schedule(child::kill, timeoutSeconds, TimeUnit.SECONDS);
         try {
-            questions.writeUTF(file.toAbsolutePath().toString());
-            questions.flush();
-            byte kind = answers.readByte();
+            requests.writeUTF(file.toAbsolutePath().toString());
+            requests.flush();
+            byte kind = replies.readByte();
             while (kind == OfficeProcess.PROGRESS) {
-                if (end.cancel(false)) {
-                    end = timer.schedule(reading::kill, longestSeconds, TimeUnit.SECONDS);
+                if (watchdog.cancel(false)) {
+                    watchdog = timer.schedule(child::kill, timeoutSeconds, TimeUnit.SECONDS);
                 }
-                kind = answers.readByte();
+                kind = replies.readByte();
             }
             String answer = nextText();
             if (kind == OfficeProcess.REASON) {
                 throw new NoText(answer);
             }
             List<String> losses = new ArrayList<>();
-            for (int left = answers.readInt(); left > 0; left--) {
+            for (int left = replies.readInt(); left > 0; left--) {
                 losses.add(nextText());
             }
             return new OfficeText(answer, losses);
         } catch (IOException e) {
-            boolean stalled = end.getDelay(TimeUnit.NANOSECONDS) <= 0;
+            boolean stalled = watchdog.getDelay(TimeUnit.NANOSECONDS) <= 0;
             throw new NoText(
                     stalled
-                            ? "reading it made no progress for " + longestSeconds + " s; export it again or split it"
-                            : ended(reading));
+                            ? "reading it made no progress for " + timeoutSeconds + " s; export it again or split it"
+                            : exitReason(child));
         } finally {
-            end.cancel(false);
+            watchdog.cancel(false);
         }
     }
 
     private String nextText() throws IOException {
-        return new String(answers.readNBytes(answers.readInt()), StandardCharsets.UTF_8);
+        return new String(replies.readNBytes(replies.readInt()), StandardCharsets.UTF_8);
     }
 
     /** Why the process ended in the middle of a document. */
-    private static String ended(ChildProcess reading) {
+    private static String exitReason(ChildProcess child) {
         try {
-            if (!reading.waitFor(Duration.ofSeconds(ENDING_SECONDS))) {
-                reading.kill();
+            if (!child.waitFor(Duration.ofSeconds(EXIT_WAIT_SECONDS))) {
+                child.kill();
                 return "the process that reads it does not answer";
             }
-            int code = reading.waitFor();
+            int code = child.waitFor();
             return code == OUT_OF_MEMORY
                     ? "it takes more than " + MEMORY_MB + " MB of memory to read; split it"
                     : "the process that reads it ended with code " + code;
@@ -129,7 +129,7 @@ public final class OfficeReader {
                         System.getProperty("java.class.path"),
                         OfficeProcess.class.getName()))
                 .redirectError(ProcessBuilder.Redirect.DISCARD));
-        questions = new DataOutputStream(process.stdin());
-        answers = new DataInputStream(new BufferedInputStream(process.stdout()));
+        requests = new DataOutputStream(process.stdin());
+        replies = new DataInputStream(new BufferedInputStream(process.stdout()));
     }
 }

@@ -17,13 +17,13 @@ import org.steelworks.data.read.record.DamagedInput;
  */
 public record OfficeText(String text, List<String> losses) {
     /** The maximum number of characters in a document. */
-    static final int LONGEST = 64 << 20;
+    static final int MAX_CHARS = 64 << 20;
 
     static final String DAMAGED = "it is damaged, or not what its name says; download or export it again";
     static final String PROTECTED = "it is protected by a password; save it without one";
 
     private static final int START_BYTES = 1024;
-    private static final int MOST_LOSSES = 100;
+    private static final int MAX_LOSSES = 100;
 
     static OfficeText of(Path file) throws IOException {
         return of(file, () -> {});
@@ -54,22 +54,22 @@ public record OfficeText(String text, List<String> losses) {
         } else {
             text = LegacyWordText.of(file, start);
         }
-        if (text.length() > LONGEST) {
+        if (text.length() > MAX_CHARS) {
             throw tooLong();
         }
         if (text.isBlank()) {
             throw new DamagedInput(
                     losses.isEmpty() ? "it holds no text; if it is a scan, run OCR on it first" : losses.get(0));
         }
-        List<String> told = new ArrayList<>(losses.subList(0, Math.min(losses.size(), MOST_LOSSES)));
-        if (losses.size() > MOST_LOSSES) {
-            told.add((losses.size() - MOST_LOSSES) + " more parts were left out; download or export the file again");
+        List<String> reportedLosses = new ArrayList<>(losses.subList(0, Math.min(losses.size(), MAX_LOSSES)));
+        if (losses.size() > MAX_LOSSES) {
+            reportedLosses.add((losses.size() - MAX_LOSSES) + " more parts were left out; download or export the file again");
         }
-        return new OfficeText(text, told);
+        return new OfficeText(text, reportedLosses);
     }
 
     static DamagedInput tooLong() {
-        return new DamagedInput("it has more than " + LONGEST + " characters; split it");
+        return new DamagedInput("it has more than " + MAX_CHARS + " characters; split it");
     }
 
     private static String ofZip(Path file, List<String> losses) throws IOException {

@@ -17,7 +17,7 @@ final class OpenDocumentText implements XmlEvents {
     static final String CONTENT = "content.xml";
 
     private static final String MANIFEST = "META-INF/manifest.xml";
-    private static final Set<String> LEFT_OUT =
+    private static final Set<String> SKIPPED_ELEMENTS =
             Set.of("annotation", "tracked-changes", "note-citation", "ruby-text", "desc", "binary-data");
 
     /** A stack with the body at the bottom, and the open notes and text boxes above it. */
@@ -65,7 +65,7 @@ final class OpenDocumentText implements XmlEvents {
             }
             default -> {}
         }
-        return !LEFT_OUT.contains(name);
+        return !SKIPPED_ELEMENTS.contains(name);
     }
 
     @Override

@@ -18,14 +18,14 @@ final class Paragraphs {
 
     /** Appends words whose mark is {@code ^}, {@code _} or {@link #BASELINE}. */
     void append(String words, char mark) {
-        position(mark);
+        setScript(mark);
         text.verbatim(cells > 0 ? words.replace('\n', ' ').replace('\t', ' ') : words);
     }
 
     /** Like {@link #append}, but throws if the document becomes too long. */
     void add(String words, char mark) throws DamagedInput {
         append(words, mark);
-        if (text.length() + floating.length() > OfficeText.LONGEST) {
+        if (text.length() + floating.length() > OfficeText.MAX_CHARS) {
             throw OfficeText.tooLong();
         }
     }
@@ -35,7 +35,7 @@ final class Paragraphs {
     }
 
     void endParagraph() {
-        position(BASELINE);
+        setScript(BASELINE);
         if (cells > 0) {
             text.space();
             return;
@@ -70,7 +70,7 @@ final class Paragraphs {
      * Switches between baseline, superscript and subscript. Adjacent runs with the same mark are merged, because Word
      * splits them arbitrarily.
      */
-    private void position(char mark) {
+    private void setScript(char mark) {
         if (mark != script) {
             if (script != BASELINE) {
                 text.script(scriptFrom, script);

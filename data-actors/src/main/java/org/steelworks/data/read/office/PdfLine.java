@@ -13,8 +13,8 @@ import java.util.TreeMap;
  * @param monospaced whether the line uses a monospaced font
  */
 record PdfLine(String text, float left, float right, float y, float size, boolean monospaced) {
-    private static final float USUAL_SPACING = 1.2f;
-    private static final float WIDEST_SPACING = 2.5f;
+    private static final float DEFAULT_SPACING = 1.2f;
+    private static final float MAX_SPACING = 2.5f;
 
     /** The lines of a page in the order in which the file draws them, which usually follows the columns. */
     record Page(List<PdfLine> lines, float height) {}
@@ -28,7 +28,7 @@ record PdfLine(String text, float left, float right, float y, float size, boolea
     static float bodySize(List<Page> pages) {
         Map<Float, Integer> counts = new TreeMap<>();
         pages.forEach(page -> page.lines().forEach(line -> counts.merge(line.size, line.text.length(), Integer::sum)));
-        return commonest(counts, 1);
+        return mostFrequent(counts, 1);
     }
 
     /** The usual distance between the lines of a paragraph, in multiples of the font size. */
@@ -38,18 +38,18 @@ record PdfLine(String text, float left, float right, float y, float size, boolea
             for (int i = 1; i < page.lines().size(); i++) {
                 PdfLine above = page.lines().get(i - 1);
                 float spacing = Math.round((page.lines().get(i).y - above.y) / above.size * 20) / 20f;
-                if (spacing >= 0.9f && spacing <= WIDEST_SPACING) {
+                if (spacing >= 0.9f && spacing <= MAX_SPACING) {
                     counts.merge(spacing, above.text.length(), Integer::sum);
                 }
             }
         }
-        return commonest(counts, USUAL_SPACING);
+        return mostFrequent(counts, DEFAULT_SPACING);
     }
 
-    private static float commonest(Map<Float, Integer> counts, float otherwise) {
+    private static float mostFrequent(Map<Float, Integer> counts, float fallback) {
         return counts.entrySet().stream()
                 .max(Map.Entry.comparingByValue())
                 .map(Map.Entry::getKey)
-                .orElse(otherwise);
+                .orElse(fallback);
     }
 }

@@ -25,7 +25,7 @@ import org.steelworks.data.read.record.DamagedInput;
 
 /** Collects the lines that PDFBox finds, with their positions. */
 final class PdfPages extends PDFTextStripper {
-    private static final Pattern TYPEWRITER =
+    private static final Pattern MONOSPACED_FONT =
             Pattern.compile("(?i)mono(?!type)|courier|consol|menlo|cmtt|cmsltt|sftt|nimbusmon|typewriter");
     /** Some fonts map Chinese characters to the Kangxi radicals that look the same. */
     private static final Pattern RADICAL = Pattern.compile("[\u2F00-\u2FD5]");
@@ -38,7 +38,7 @@ final class PdfPages extends PDFTextStripper {
 
     private final List<PdfLine.Page> pages = new ArrayList<>();
     private final List<Word> words = new ArrayList<>();
-    private final Map<PDFont, Boolean> typewriters = new IdentityHashMap<>();
+    private final Map<PDFont, Boolean> monospacedFonts = new IdentityHashMap<>();
     private final List<String> losses;
     private final Runnable progress;
     private List<PdfLine> lines = new ArrayList<>();
@@ -101,7 +101,7 @@ final class PdfPages extends PDFTextStripper {
         lines = new ArrayList<>();
         words.clear();
         // Merged documents have new fonts on every page, which must not all stay in memory.
-        typewriters.clear();
+        monospacedFonts.clear();
         try {
             super.processPage(page);
             writeLineSeparator();
@@ -109,12 +109,12 @@ final class PdfPages extends PDFTextStripper {
             losses.add(
                     "page " + getCurrentPageNo() + " is damaged and was left out; download or export the file again");
         }
-        if (characters > OfficeText.LONGEST) {
+        if (characters > OfficeText.MAX_CHARS) {
             throw OfficeText.tooLong();
         }
-        boolean turned = page.getRotation() % 180 != 0;
+        boolean rotated = page.getRotation() % 180 != 0;
         pages.add(new PdfLine.Page(
-                lines, turned ? page.getCropBox().getWidth() : page.getCropBox().getHeight()));
+                lines, rotated ? page.getCropBox().getWidth() : page.getCropBox().getHeight()));
         progress.run();
     }
 
@@ -138,9 +138,9 @@ final class PdfPages extends PDFTextStripper {
                 .toList();
         if (!glyphs.isEmpty()) {
             List<TextPosition> bySize = new ArrayList<>(glyphs);
-            bySize.sort((one, other) -> Float.compare(size(one), size(other)));
-            TextPosition usual = bySize.get(bySize.size() * 2 / 3);
-            String text = text(usual);
+            bySize.sort((a, b) -> Float.compare(size(a), size(b)));
+            TextPosition typicalGlyph = bySize.get(bySize.size() * 2 / 3);
+            String text = text(typicalGlyph);
             characters += text.length();
             if (!text.isEmpty()) {
                 lines.add(new PdfLine(
@@ -153,36 +153,36 @@ final class PdfPages extends PDFTextStripper {
                                 .mapToDouble(PdfPages::right)
                                 .max()
                                 .orElseThrow(),
-                        usual.getY(),
-                        size(usual),
-                        glyphs.stream().filter(this::isTypewriter).count() * 10 >= glyphs.size() * 9L));
+                        typicalGlyph.getY(),
+                        size(typicalGlyph),
+                        glyphs.stream().filter(this::isMonospaced).count() * 10 >= glyphs.size() * 9L));
             }
         }
         words.clear();
     }
 
-    private String text(TextPosition usual) {
+    private String text(TextPosition typicalGlyph) {
         Paragraphs text = new Paragraphs();
         TextPosition before = null;
         for (Word word : words) {
             TextPosition first = word.glyphs().get(0);
-            float gap = before == null ? 0 : (first.getXDirAdj() - right(before)) / size(usual);
+            float gap = before == null ? 0 : (first.getXDirAdj() - right(before)) / size(typicalGlyph);
             if (before != null && !isJoined(before, first, gap)) {
-                boolean code = isTypewriter(before) && isTypewriter(first);
+                boolean code = isMonospaced(before) && isMonospaced(first);
                 int spaces = code ? Math.max(1, Math.min(40, Math.round(gap / 0.55f))) : 1;
                 text.append(gap > COLUMN_GAP && !code ? "\t" : " ".repeat(spaces), Paragraphs.BASELINE);
             }
             // PDFBox has expanded ligatures and reordered right-to-left text in the word, but not in its glyphs.
-            if (word.glyphs().stream().allMatch(glyph -> script(glyph, usual) == Paragraphs.BASELINE)) {
+            if (word.glyphs().stream().allMatch(glyph -> script(glyph, typicalGlyph) == Paragraphs.BASELINE)) {
                 text.append(word.text().replace('\u00AD', '\u2010'), Paragraphs.BASELINE);
             } else {
-                word.glyphs().forEach(glyph -> text.append(compatible(glyph.getUnicode()), script(glyph, usual)));
+                word.glyphs().forEach(glyph -> text.append(normalize(glyph.getUnicode()), script(glyph, typicalGlyph)));
             }
             before = word.glyphs().get(word.glyphs().size() - 1);
         }
         text.endParagraph();
         String line = LEADER.matcher(text.toString()).replaceAll("\t");
-        return RADICAL.matcher(line).replaceAll(radical -> compatible(radical.group()));
+        return RADICAL.matcher(line).replaceAll(radical -> normalize(radical.group()));
     }
 
     /** Justification spreads Chinese characters apart. */
@@ -196,25 +196,25 @@ final class PdfPages extends PDFTextStripper {
         return glyph.getUnicode().codePoints().anyMatch(PlainLayout::isUnspaced);
     }
 
-    private static char script(TextPosition glyph, TextPosition usual) {
-        float rise = (usual.getYDirAdj() - glyph.getYDirAdj()) / size(usual);
-        if (size(glyph) > 0.85f * size(usual) || Math.abs(rise) < 0.1f) {
+    private static char script(TextPosition glyph, TextPosition typicalGlyph) {
+        float rise = (typicalGlyph.getYDirAdj() - glyph.getYDirAdj()) / size(typicalGlyph);
+        if (size(glyph) > 0.85f * size(typicalGlyph) || Math.abs(rise) < 0.1f) {
             return Paragraphs.BASELINE;
         }
         return rise > 0 ? '^' : '_';
     }
 
-    private boolean isTypewriter(TextPosition glyph) {
+    private boolean isMonospaced(TextPosition glyph) {
         return !isUnspaced(glyph)
-                && typewriters.computeIfAbsent(
+                && monospacedFonts.computeIfAbsent(
                         glyph.getFont(),
                         font -> font != null
-                                && TYPEWRITER
+                                && MONOSPACED_FONT
                                         .matcher(String.valueOf(font.getName()))
                                         .find());
     }
 
-    private static String compatible(String text) {
+    private static String normalize(String text) {
         return text.matches("[\u2F00-\u2FD5\uFB00-\uFB06]") ? Normalizer.normalize(text, Normalizer.Form.NFKC) : text;
     }
 

@@ -35,14 +35,14 @@ final class PdfText {
     private final HyphenRule hyphens;
     private final float spacing;
     /** Whether the whole document is set in a typewriter font, which then does not mean code. */
-    private final boolean typescript;
+    private final boolean allMonospaced;
 
     private final StringBuilder text = new StringBuilder();
 
-    private PdfText(HyphenRule hyphens, float spacing, boolean typescript) {
+    private PdfText(HyphenRule hyphens, float spacing, boolean allMonospaced) {
         this.hyphens = hyphens;
         this.spacing = spacing;
-        this.typescript = typescript;
+        this.allMonospaced = allMonospaced;
     }
 
     static String of(List<PdfLine.Page> printed) {
@@ -90,10 +90,10 @@ final class PdfText {
         for (int i = 0; i < lines.size(); i++) {
             PdfLine line = lines.get(i);
             float margin = line.right();
-            for (PdfLine other :
+            for (PdfLine b :
                     lines.subList(Math.max(0, i - NEIGHBOURS), Math.min(lines.size(), i + NEIGHBOURS + 1))) {
-                if (Math.abs(other.left() - line.left()) < 4 * line.size() && isSameSize(line, other)) {
-                    margin = Math.max(margin, other.right());
+                if (Math.abs(b.left() - line.left()) < 4 * line.size() && isSameSize(line, b)) {
+                    margin = Math.max(margin, b.right());
                 }
             }
             boolean continuesCode = i > 0 && lines.get(i - 1).monospaced();
@@ -118,9 +118,9 @@ final class PdfText {
         Break between = between(previous, next);
         if (between != Break.NONE) {
             text.append(between == Break.LINE ? "\n" : "\n\n").append(" ".repeat(next.indent()));
-        } else if (HyphenRule.divides(previous.line().text())) {
+        } else if (HyphenRule.endsWithHyphen(previous.line().text())) {
             text.setLength(text.length() - 1);
-            text.append(hyphens.joint(previous.line().text(), words));
+            text.append(hyphens.joiner(previous.line().text(), words));
         } else if (needsSpace(text.codePointBefore(text.length()), words.codePointAt(0))) {
             text.append(' ');
         }
@@ -145,19 +145,19 @@ final class PdfText {
             return Break.LINE;
         }
         boolean lowerCase = Character.isLowerCase(next.text().codePointAt(0));
-        if (HyphenRule.divides(line.text()) && (lowerCase || isFull(previous, next))) {
+        if (HyphenRule.endsWithHyphen(line.text()) && (lowerCase || isFull(previous, next))) {
             return Break.NONE;
         }
-        Break otherwise = newColumn ? Break.PARAGRAPH : Break.LINE;
+        Break defaultBreak = newColumn ? Break.PARAGRAPH : Break.LINE;
         if (isRow(line)
                 || next.text().contains("\t")
                 || ITEM.matcher(next.text()).lookingAt()) {
-            return otherwise;
+            return defaultBreak;
         }
         if (SENTENCE_END.matcher(line.text()).find()) {
             boolean indented = next.left() > line.left() + 0.8f * line.size()
                     && !ITEM.matcher(line.text()).lookingAt();
-            return !newColumn && !indented && line.ems() > 20 && isFull(previous, next) ? Break.NONE : otherwise;
+            return !newColumn && !indented && line.ems() > 20 && isFull(previous, next) ? Break.NONE : defaultBreak;
         }
         boolean nearlyFull = line.right() - line.left() > 0.6f * (previous.margin() - line.left());
         boolean unspaced =
@@ -168,7 +168,7 @@ final class PdfText {
                         && line.right() - line.left() > 0.75f * (previous.margin() - line.left()))
                 || line.text().endsWith("，")
                 || (line.ems() > (unspaced ? 7 : 14) && isFull(previous, next));
-        return continues ? Break.NONE : otherwise;
+        return continues ? Break.NONE : defaultBreak;
     }
 
     /** A term or a number before a single tab does not make the line a row of a table. */
@@ -189,10 +189,10 @@ final class PdfText {
     }
 
     private boolean isCode(PdfLine line) {
-        return line.monospaced() && (!typescript || CODE.matcher(line.text()).find());
+        return line.monospaced() && (!allMonospaced || CODE.matcher(line.text()).find());
     }
 
-    private static boolean isSameSize(PdfLine one, PdfLine other) {
-        return Math.abs(one.size() - other.size()) <= 0.12f * Math.max(one.size(), other.size());
+    private static boolean isSameSize(PdfLine a, PdfLine b) {
+        return Math.abs(a.size() - b.size()) <= 0.12f * Math.max(a.size(), b.size());
     }
 }

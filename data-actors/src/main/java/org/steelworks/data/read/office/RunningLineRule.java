@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * like a page number or recurs at the same height on other pages, apart from a number that counts the pages.
  */
 final class RunningLineRule {
-    private static final int MOST_ROWS = 3;
+    private static final int MAX_ROWS = 3;
     /** The part of the page's height at each end where running lines can be. Typeset books have wide margins. */
     private static final float MARGIN = 0.22f;
 
@@ -83,7 +83,7 @@ final class RunningLineRule {
         Set<PdfLine> running = Collections.newSetFromMap(new IdentityHashMap<>());
         for (List<Row> edge : edges) {
             edge.stream()
-                    .takeWhile(row -> isRunning(row) || (row.apart() && !isLarge(row) && isMost(rows("running", row))))
+                    .takeWhile(row -> isRunning(row) || (row.apart() && !isLarge(row) && isOnMostPages(rows("running", row))))
                     .forEach(row -> running.addAll(row.lines()));
         }
         return running;
@@ -104,17 +104,17 @@ final class RunningLineRule {
         if (!row.apart()) {
             return row.rank() == 0
                     && repeats > 2
-                    && isMost(repeats)
+                    && isOnMostPages(repeats)
                     && pages.get(row.page()).lines().size() > 2;
         }
         boolean numbered = row.top()
                 && !isLarge(row)
                 && row.keys().stream()
-                        .anyMatch(key -> key.startsWith("+") && rows(key, row) > 2 && isMost(rows(key, row)));
-        return numbered || isMost(repeats) || (repeats > 1 && row.rank() == 0 && (repeats > 2 || printedPages <= 5));
+                        .anyMatch(key -> key.startsWith("+") && rows(key, row) > 2 && isOnMostPages(rows(key, row)));
+        return numbered || isOnMostPages(repeats) || (repeats > 1 && row.rank() == 0 && (repeats > 2 || printedPages <= 5));
     }
 
-    private boolean isMost(int rows) {
+    private boolean isOnMostPages(int rows) {
         return rows > 1 && rows * 2L > printedPages;
     }
 
@@ -147,7 +147,7 @@ final class RunningLineRule {
             rows.get(rows.size() - 1).add(line);
         }
         int gap = -1;
-        for (int i = 0; i < Math.min(MOST_ROWS, rows.size()); i++) {
+        for (int i = 0; i < Math.min(MAX_ROWS, rows.size()); i++) {
             float distance = i + 1 == rows.size()
                     ? 0
                     : Math.abs(rows.get(i + 1).get(0).y() - rows.get(i).get(0).y());
@@ -158,7 +158,7 @@ final class RunningLineRule {
             gap = (wide && !toOtherEdge) || onlyNumber ? i : gap;
         }
         List<Row> edge = new ArrayList<>();
-        for (int i = 0; i < Math.min(MOST_ROWS, rows.size()); i++) {
+        for (int i = 0; i < Math.min(MAX_ROWS, rows.size()); i++) {
             float y = rows.get(i).get(0).y();
             if ((top ? y : page.height() - y) > MARGIN * page.height()) {
                 break;

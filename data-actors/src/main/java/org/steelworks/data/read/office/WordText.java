@@ -19,8 +19,8 @@ import org.steelworks.data.read.record.DamagedInput;
  * headers and page footers are left out. Tika's parser cannot leave out comments or move notes.
  */
 final class WordText implements XmlEvents {
-    private static final String USUAL_BODY = "word/document.xml";
-    private static final Set<String> LEFT_OUT =
+    private static final String DEFAULT_BODY = "word/document.xml";
+    private static final Set<String> SKIPPED_ELEMENTS =
             Set.of("del", "moveFrom", "rt", "Fallback", "tabs", "pPrChange", "rPrChange", "sectPr");
     private static final Set<String> OFF = Set.of("0", "false", "off");
 
@@ -53,7 +53,7 @@ final class WordText implements XmlEvents {
     }
 
     static String of(ZipParts parts) throws IOException {
-        String body = related(parts, "").getOrDefault("officeDocument", USUAL_BODY);
+        String body = related(parts, "").getOrDefault("officeDocument", DEFAULT_BODY);
         if (!parts.has(body) || body.startsWith("xl/") || body.startsWith("ppt/")) {
             throw new DamagedInput("it is a zip archive, but not a Word, OpenDocument or EPUB file; check its name");
         }
@@ -75,9 +75,9 @@ final class WordText implements XmlEvents {
         String relationships = part.substring(0, name) + "_rels/" + part.substring(name) + ".rels";
         Map<String, String> related = new HashMap<>();
         if (parts.has(relationships)) {
-            for (Element one : parts.tree(relationships).select("*|Relationship")) {
-                String type = one.attr("Type");
-                related.put(type.substring(type.lastIndexOf('/') + 1), ZipParts.resolve(part, one.attr("Target")));
+            for (Element relationship : parts.tree(relationships).select("*|Relationship")) {
+                String type = relationship.attr("Type");
+                related.put(type.substring(type.lastIndexOf('/') + 1), ZipParts.resolve(part, relationship.attr("Target")));
             }
         }
         return related;
@@ -118,7 +118,7 @@ final class WordText implements XmlEvents {
             }
             default -> equation(name, 0);
         }
-        return !LEFT_OUT.contains(name);
+        return !SKIPPED_ELEMENTS.contains(name);
     }
 
     @Override

@@ -29,10 +29,10 @@ import org.steelworks.data.read.record.DamagedInput;
 /** The files inside of an EPUB, Word or OpenDocument file. Only those that are read count toward the limit. */
 final class ZipParts implements Closeable {
     /** The size limit for all parts together. A novel has 1 MiB of text and 10 MiB of Word XML. */
-    private static final int MOST_MIB = 256;
+    private static final int MAX_TOTAL_MIB = 256;
 
     /** The size limit for a part that is parsed into a tree, which takes ten times its size in memory. */
-    private static final int MOST_TREE_MIB = 32;
+    private static final int MAX_TREE_MIB = 32;
 
     /** Handles the events of an XML part. */
     interface XmlReader {
@@ -95,14 +95,14 @@ final class ZipParts implements Closeable {
                         .filter(this::has)
                         .mapToDouble(name -> entry(name).getSize())
                         .sum()
-                > MOST_MIB << 20) {
-            throw tooLarge("its text", MOST_MIB);
+                > MAX_TOTAL_MIB << 20) {
+            throw tooLarge("its text", MAX_TOTAL_MIB);
         }
     }
 
     /** The bytes of a part that will be parsed into a tree. */
     byte[] bytes(String name) throws IOException {
-        return bytes(name, MOST_TREE_MIB);
+        return bytes(name, MAX_TREE_MIB);
     }
 
     /** A small XML part, parsed leniently. */
@@ -116,7 +116,7 @@ final class ZipParts implements Closeable {
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
         factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
         try {
-            reader.read(factory.createXMLStreamReader(new ByteArrayInputStream(bytes(name, MOST_MIB))));
+            reader.read(factory.createXMLStreamReader(new ByteArrayInputStream(bytes(name, MAX_TOTAL_MIB))));
         } catch (XMLStreamException e) {
             throw new DamagedPart(name, "is not valid XML");
         }
@@ -127,7 +127,7 @@ final class ZipParts implements Closeable {
         zip.close();
     }
 
-    private byte[] bytes(String name, int mostMib) throws IOException {
+    private byte[] bytes(String name, int maxMib) throws IOException {
         ZipArchiveEntry entry = entry(name);
         if (entry == null) {
             throw new DamagedPart(name, "is missing");
@@ -135,12 +135,12 @@ final class ZipParts implements Closeable {
         if (entry.getGeneralPurposeBit().usesEncryption()) {
             throw new DamagedInput(OfficeText.PROTECTED);
         }
-        if (entry.getSize() > mostMib << 20) {
-            throw tooLarge("its part " + name, mostMib);
+        if (entry.getSize() > maxMib << 20) {
+            throw tooLarge("its part " + name, maxMib);
         }
         expanded += entry.getSize();
-        if (expanded > MOST_MIB << 20) {
-            throw tooLarge("its text", MOST_MIB);
+        if (expanded > MAX_TOTAL_MIB << 20) {
+            throw tooLarge("its text", MAX_TOTAL_MIB);
         }
         // No more than the declared size is expanded, so a false size gains nothing.
         byte[] bytes = new byte[(int) entry.getSize()];
@@ -168,7 +168,7 @@ final class ZipParts implements Closeable {
         return Normalizer.normalize(name, Normalizer.Form.NFC).toLowerCase(Locale.ROOT);
     }
 
-    private static DamagedInput tooLarge(String what, int mib) {
-        return new DamagedInput(what + " expands to more than the limit of " + mib + " MiB; split the document");
+    private static DamagedInput tooLarge(String subject, int mib) {
+        return new DamagedInput(subject + " expands to more than the limit of " + mib + " MiB; split the document");
     }
 }

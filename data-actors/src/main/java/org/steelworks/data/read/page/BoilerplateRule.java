@@ -39,7 +39,7 @@ final class BoilerplateRule {
             + " info signup form links text slot unit sdk overlay dialog warning alert is");
 
     private static final Set<String> CONTAINERS = words("div ul ol dl table tr td p section aside form center span");
-    private static final Pattern WORD_BORDER = Pattern.compile("[^A-Za-z]+|(?<=[a-z])(?=[A-Z])");
+    private static final Pattern WORD_BOUNDARY = Pattern.compile("[^A-Za-z]+|(?<=[a-z])(?=[A-Z])");
     private static final Pattern SKIP_LINK = Pattern.compile("(?i)(skip|jump) (to|nav)|跳(到|至|转到|过)");
     private static final Pattern COPYRIGHT =
             Pattern.compile("(?i)^(copyright\\s*)?(©|\\(c\\) ?\\d{4})|^copyright \\d{4}|all rights reserved|版权所有|ICP备");
@@ -65,26 +65,26 @@ final class BoilerplateRule {
         return element.nameIs("nav") || element.attr("role").equals("navigation");
     }
 
-    static boolean matches(Element element, Measure measure, Place place) {
+    static boolean matches(Element element, Measure measure, Place position) {
         String tag = element.normalName();
         if (tag.equals("a")) {
             return element.attr("href").startsWith("#")
                     && measure.text() < LINE_CHARACTERS
-                    && (place.before() == 0 || element.className().contains("skip"))
+                    && (position.before() == 0 || element.className().contains("skip"))
                     && (element.className().contains("skip")
                             || SKIP_LINK.matcher(element.text()).lookingAt());
         }
         if (tag.equals("button")) {
             return isControl(element, measure);
         }
-        if (Measures.isMain(element) || isMostOfPage(measure, place)) {
+        if (Measures.isMain(element) || isMostOfPage(measure, position)) {
             return false;
         }
         if (isNavigation(element)) {
             return true;
         }
         boolean hasOnlyTitle =
-                measure.titles() > 0 && measure.titles() == place.page().titles();
+                measure.titles() > 0 && measure.titles() == position.page().titles();
         if (ROLES.contains(element.attr("role"))) {
             return !hasOnlyTitle || measure.links() > 1;
         }
@@ -96,27 +96,27 @@ final class BoilerplateRule {
         }
         if (tag.equals("header")) {
             boolean titleBlock = measure.titles() > 0 && measure.links() <= (hasOnlyTitle ? 1 : 0);
-            return !place.inSection() && !titleBlock && measure.landmarks() == 0 && !isHeadOfPost(element, measure);
+            return !position.inSection() && !titleBlock && measure.landmarks() == 0 && !isHeadOfPost(element, measure);
         }
         if (tag.equals("aside") || element.attr("role").equals("complementary")) {
-            if (!place.inSection() || isLinks(measure)) {
+            if (!position.inSection() || isLinks(measure)) {
                 return !hasOnlyTitle;
             }
         }
         if (tag.equals("form") && measure.buttons() > 0 && measure.text() < NOTICE_CHARACTERS) {
-            return measure.prose() * 3L < place.page().prose();
+            return measure.prose() * 3L < position.page().prose();
         }
         return CONTAINERS.contains(tag)
                 && measure.landmarks() == 0
                 && !hasOnlyTitle
-                && (isNamed(element, measure, place) || (!place.inArticle() && isUnnamed(element, measure, place)));
+                && (isNamed(element, measure, position) || (!position.inArticle() && isUnnamed(element, measure, position)));
     }
 
     /** A wrapper with a misleading name, or an element whose end tag is missing. */
-    private static boolean isMostOfPage(Measure measure, Place place) {
+    private static boolean isMostOfPage(Measure measure, Place position) {
         return measure.prose() > NOTICE_CHARACTERS
-                && measure.prose() * 3L > place.page().prose() * 2L
-                && measure.landmarks() == place.page().landmarks();
+                && measure.prose() * 3L > position.page().prose() * 2L
+                && measure.landmarks() == position.page().landmarks();
     }
 
     /** Posts and chapters in plain {@code div} elements have headers too. A site's header has links or comes first. */
@@ -146,8 +146,8 @@ final class BoilerplateRule {
         return measure.links() > 0 && measure.linked() * 2L >= measure.text();
     }
 
-    private static boolean isNamed(Element element, Measure measure, Place place) {
-        if (element.attributesSize() == 0 || (element.nameIs("span") && place.inArticle())) {
+    private static boolean isNamed(Element element, Measure measure, Place position) {
+        if (element.attributesSize() == 0 || (element.nameIs("span") && position.inArticle())) {
             return false;
         }
         List<String> names = new ArrayList<>(element.classNames());
@@ -155,7 +155,7 @@ final class BoilerplateRule {
             names.add(element.id());
         }
         for (String name : names) {
-            List<String> words = WORD_BORDER
+            List<String> words = WORD_BOUNDARY
                     .splitAsStream(name)
                     .map(word -> word.toLowerCase(Locale.ROOT))
                     .filter(word -> !word.isEmpty() && !FILLERS.contains(word))
@@ -172,11 +172,11 @@ final class BoilerplateRule {
             }
             boolean notice = words.stream().anyMatch(NOTICE_NAMES::contains);
             if (!words.isEmpty()
-                    && (notice || !place.inArticle())
+                    && (notice || !position.inArticle())
                     && words.stream().allMatch(word -> NOTICE_NAMES.contains(word) || FRAME_NAMES.contains(word))) {
                 return true;
             }
-            if (words.equals(List.of("header")) && place.before() == 0 && !place.inSection() && measure.links() > 0) {
+            if (words.equals(List.of("header")) && position.before() == 0 && !position.inSection() && measure.links() > 0) {
                 return true;
             }
         }
@@ -196,18 +196,18 @@ final class BoilerplateRule {
     /**
      * Detects menus, cookie notices and copyright lines that lack a descriptive name, at the start or end of a page.
      */
-    private static boolean isUnnamed(Element element, Measure measure, Place place) {
-        int after = place.page().prose() - place.before() - measure.prose();
-        if (measure.text() == 0 || element.nameIs("span") || place.before() + after == 0) {
+    private static boolean isUnnamed(Element element, Measure measure, Place position) {
+        int after = position.page().prose() - position.before() - measure.prose();
+        if (measure.text() == 0 || element.nameIs("span") || position.before() + after == 0) {
             return false;
         }
-        boolean atEdge = place.before() * 10L <= after || after * 10L <= place.before();
+        boolean atEdge = position.before() * 10L <= after || after * 10L <= position.before();
         if (measure.links() >= 2 && measure.prose() <= 2L * measure.links() && measure.linked() > measure.prose()) {
             boolean partOfTable = element.nameIs("tr")
                     || element.nameIs("td")
                     || element.parent().nameIs("li");
-            boolean outside = Math.min(place.before(), after) < LINE_CHARACTERS && atEdge;
-            return (partOfTable ? place.before() == 0 || after == 0 : outside) && !isIntroduced(element);
+            boolean outside = Math.min(position.before(), after) < LINE_CHARACTERS && atEdge;
+            return (partOfTable ? position.before() == 0 || after == 0 : outside) && !isIntroduced(element);
         }
         // The limit on blocks keeps the search linear in deeply nested pages.
         if (measure.text() > NOTICE_CHARACTERS || measure.blocks() > NOTICE_BLOCKS) {

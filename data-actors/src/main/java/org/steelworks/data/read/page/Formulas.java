@@ -15,7 +15,7 @@ public final class Formulas {
     private static final Set<String> WRAPPERS = Set.of("katex", "katex-display", "mwe-math-element");
     private static final Set<String> IMAGES = Set.of("math", "tex", "latex", "mwe-math-fallback-image-inline");
     private static final String WIKI_STYLE = "{\\displaystyle";
-    private static final int DEEPEST = 100;
+    private static final int MAX_DEPTH = 100;
 
     private Formulas() {}
 
@@ -101,7 +101,7 @@ public final class Formulas {
             String alternative = math.attr("alttext");
             source = alternative.matches("(?s).*[\\\\^_=+].*") || math.childNodeSize() == 0
                     ? alternative
-                    : linear(math, 0);
+                    : toTex(math, 0);
         }
         return tex(source, display || math.attr("display").equals("block"));
     }
@@ -116,17 +116,17 @@ public final class Formulas {
     }
 
     /** Presentation MathML as TeX. */
-    private static String linear(Element element, int depth) {
+    private static String toTex(Element element, int depth) {
         String name = name(element);
         if (name.startsWith("annotation") || name.equals("mphantom")) {
             return "";
         }
-        if (element.firstElementChild() == null || depth == DEEPEST) {
+        if (element.firstElementChild() == null || depth == MAX_DEPTH) {
             // U+2061 to U+2064 are invisible operators.
             return element.text().replaceAll("[\u2061-\u2064]", "");
         }
         List<String> parts =
-                element.children().stream().map(part -> linear(part, depth + 1)).toList();
+                element.children().stream().map(part -> toTex(part, depth + 1)).toList();
         String first = parts.get(0);
         String second = parts.size() > 1 ? parts.get(1) : "";
         return switch (name) {

@@ -135,9 +135,9 @@ final class HiddenElements implements Predicate<Element> {
                 NAME.matcher(selector).results().forEach(name -> revealed.add(name.group()));
             }
         } else if (unconditional) {
-            for (String one : selector.split(",", -1)) {
-                if (SIMPLE_SELECTOR.matcher(one.strip()).matches()) {
-                    selectors.add(one.strip());
+            for (String item : selector.split(",", -1)) {
+                if (SIMPLE_SELECTOR.matcher(item.strip()).matches()) {
+                    selectors.add(item.strip());
                 }
             }
         }

@@ -22,15 +22,15 @@ import org.steelworks.data.read.page.BoilerplateRule.Place;
  */
 record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasOwnTitle) {
     /** A {@code main} element is ignored if the page's prose is more than this many times as long as its text. */
-    private static final int SMALLEST_MAIN_PART = 10;
+    private static final int MAX_PAGE_TO_MAIN_RATIO = 10;
 
     /** Boilerplate is never nested as deep as this, and looking for it there could take quadratic time. */
-    private static final int DEEPEST = 64;
+    private static final int MAX_DEPTH = 64;
 
     private static final Set<String> SECTIONS = Set.of("section", "blockquote", "figure");
     private static final Set<String> CODE = Set.of("pre", "code", "math");
 
-    private record Visit(Element element, Place place, boolean inMain, int depth) {}
+    private record Visit(Element element, Place position, boolean inMain, int depth) {}
 
     static MainContent of(Element body, Predicate<Element> hidden, Measures measures) {
         Set<Element> boilerplate = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -43,11 +43,11 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
         while (!open.isEmpty()) {
             Visit visit = open.pop();
             Element element = visit.element();
-            Place at = visit.place();
+            Place at = visit.position();
             // Boilerplate before an element does not count as prose before it.
             Measures.Measure rest = at.page().plus(new Measures.Measure(-dropped, 0, 0, 0, 0, 0, 0, 0));
-            Place place = new Place(at.inArticle(), at.inSection(), at.before() - dropped, rest);
-            if (visit.depth() > 0 && BoilerplateRule.matches(element, measures.of(element), place)) {
+            Place position = new Place(at.inArticle(), at.inSection(), at.before() - dropped, rest);
+            if (visit.depth() > 0 && BoilerplateRule.matches(element, measures.of(element), position)) {
                 boilerplate.add(element);
                 dropped += measures.of(element).prose();
                 continue;
@@ -61,37 +61,37 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             } else if (element.nameIs("article") && measures.of(element).titles() > 0) {
                 articles.add(element);
             }
-            if (visit.depth() < DEEPEST && !CODE.contains(element.normalName())) {
+            if (visit.depth() < MAX_DEPTH && !CODE.contains(element.normalName())) {
                 List<Visit> children = children(visit, hidden, measures);
                 Collections.reverse(children);
                 children.forEach(open::push);
             }
         }
         Predicate<Element> skipped = element -> boilerplate.contains(element) || hidden.test(element);
-        return chosen(body, mains, articles, titles, skipped, hidden);
+        return choose(body, mains, articles, titles, skipped, hidden);
     }
 
     private static List<Visit> children(Visit parent, Predicate<Element> hidden, Measures measures) {
         Element element = parent.element();
         boolean inMain = parent.inMain() || Measures.isMain(element);
-        boolean inArticle = parent.place().inArticle() || inMain || element.nameIs("article");
-        boolean inSection = parent.place().inSection() || inArticle || SECTIONS.contains(element.normalName());
-        int before = parent.place().before();
+        boolean inArticle = parent.position().inArticle() || inMain || element.nameIs("article");
+        boolean inSection = parent.position().inSection() || inArticle || SECTIONS.contains(element.normalName());
+        int before = parent.position().before();
         List<Visit> children = new ArrayList<>();
         for (Node node : element.childNodes()) {
             if (node instanceof TextNode words && !element.nameIs("a")) {
                 before += Measures.visible(words.getWholeText());
             } else if (node instanceof Element child && !hidden.test(child)) {
-                Place place =
-                        new Place(inArticle, inSection, before, parent.place().page());
-                children.add(new Visit(child, place, inMain, parent.depth() + 1));
+                Place position =
+                        new Place(inArticle, inSection, before, parent.position().page());
+                children.add(new Visit(child, position, inMain, parent.depth() + 1));
                 before += measures.of(child).prose();
             }
         }
         return children;
     }
 
-    private static MainContent chosen(
+    private static MainContent choose(
             Element body,
             List<Element> mains,
             List<Element> articles,
@@ -108,7 +108,7 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             return new MainContent(articles, skipped, true);
         }
         long inMain = mains.stream().mapToLong(main -> kept.of(main).text()).sum();
-        if (inMain == 0 || inMain * SMALLEST_MAIN_PART < kept.of(body).prose()) {
+        if (inMain == 0 || inMain * MAX_PAGE_TO_MAIN_RATIO < kept.of(body).prose()) {
             return new MainContent(List.of(body), skipped, false);
         }
         boolean titled = mains.stream().anyMatch(main -> kept.of(main).titles() > 0);

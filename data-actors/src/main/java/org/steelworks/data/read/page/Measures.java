@@ -74,9 +74,9 @@ final class Measures {
                     @Override
                     public FilterResult tail(Node node, int depth) {
                         if (node instanceof Element element) {
-                            Measure whole = open.peek().plus(own(element, open.pop()));
-                            all.measures.put(element, whole);
-                            open.push(open.pop().plus(whole));
+                            Measure total = open.peek().plus(ofElement(element, open.pop()));
+                            all.measures.put(element, total);
+                            open.push(open.pop().plus(total));
                         }
                         return FilterResult.CONTINUE;
                     }
@@ -108,7 +108,7 @@ final class Measures {
         return new Measure(visible, 0, 0, 0, 0, 0, 0, cookies ? 1 : 0);
     }
 
-    private static Measure own(Element element, Measure inside) {
+    private static Measure ofElement(Element element, Measure inside) {
         String tag = element.normalName();
         boolean link = tag.equals("a") && element.hasAttr("href");
         boolean button = tag.equals("button")

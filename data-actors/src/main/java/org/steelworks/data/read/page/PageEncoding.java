@@ -66,11 +66,11 @@ public final class PageEncoding {
     public static EncodingRule.Decision decide(byte[] page, String contentType) {
         String latin = new String(page, StandardCharsets.ISO_8859_1);
         int nonAscii = (int) latin.chars().filter(c -> c > 0x7F).count();
-        boolean marked = latin.startsWith("\u00EF\u00BB\u00BF")
+        boolean hasBom = latin.startsWith("\u00EF\u00BB\u00BF")
                 || latin.startsWith("\u00FF\u00FE")
                 || latin.startsWith("\u00FE\u00FF");
-        if (marked || latin.startsWith("<\0") || latin.startsWith("\0<")) {
-            return marked
+        if (hasBom || latin.startsWith("<\0") || latin.startsWith("\0<")) {
+            return hasBom
                     ? EncodingRule.decide(sample(page, 0))
                     : EncodingRule.Decision.certain(page[0] == 0 ? Encoding.UTF_16BE : Encoding.UTF_16LE);
         }

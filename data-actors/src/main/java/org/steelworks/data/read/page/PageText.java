@@ -26,7 +26,7 @@ public final class PageText {
      * @throws DamagedInput if the page is in another encoding
      */
     public static String of(byte[] html, Encoding encoding) throws DamagedInput {
-        return checked(of(PageEncoding.decode(html, encoding)), encoding);
+        return checkEncoding(of(PageEncoding.decode(html, encoding)), encoding);
     }
 
     /** The title and the main content of a page. */
@@ -54,10 +54,10 @@ public final class PageText {
     /** Some sites show a heading or a placeholder, and hide the article until their script has run. */
     private static Predicate<Element> awaitsScript(Element body, int visibleProse) {
         Measures all = Measures.of(body, HiddenElements::isNeverText);
-        int least = Math.max(
+        int minProse = Math.max(
                 SHORT_PAGE,
                 Math.max(HIDDEN_PER_VISIBLE * visibleProse, all.of(body).prose() / 2));
-        return element -> all.of(element).prose() > least
+        return element -> all.of(element).prose() > minProse
                 && all.of(element).cookies() == 0
                 && !element.nameIs("dialog")
                 && !element.attr("role").contains("dialog")
@@ -71,12 +71,12 @@ public final class PageText {
      */
     public static String ofChapter(String html, Encoding encoding) throws DamagedInput {
         Document page = Jsoup.parse(html);
-        return checked(
+        return checkEncoding(
                 PageWriter.write(List.of(page.body()), HiddenElements.of(page).or(BoilerplateRule::isNavigation)),
                 encoding);
     }
 
-    private static String checked(String text, Encoding encoding) throws DamagedInput {
+    private static String checkEncoding(String text, Encoding encoding) throws DamagedInput {
         long broken = text.chars().filter(c -> c == '\uFFFD').count();
         if (broken > 1 && broken * CHARACTERS_PER_BROKEN > text.length()) {
             throw new DamagedInput("the page is not " + encoding.key() + " text; save it as UTF-8");

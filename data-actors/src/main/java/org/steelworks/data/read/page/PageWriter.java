@@ -88,14 +88,14 @@ final class PageWriter implements NodeFilter {
     @Override
     public FilterResult tail(Node node, int depth) {
         if (node instanceof Element element) {
-            Open own = open.pop();
+            Open closed = open.pop();
             switch (element.normalName()) {
-                case "sup" -> text.script(own.from(), '^');
-                case "sub" -> text.script(own.from(), '_');
+                case "sup" -> text.script(closed.from(), '^');
+                case "sub" -> text.script(closed.from(), '_');
                 case "ol" -> numbers.pop();
                 case "li" -> itemFrom = -1;
                 case "td", "th" -> {
-                    if (own.flat()) {
+                    if (closed.flat()) {
                         text.tab();
                     } else {
                         text.paragraph();
@@ -104,7 +104,7 @@ final class PageWriter implements NodeFilter {
                 case "span" -> {
                     Matcher aligned = ALIGNED.matcher(element.attr("style"));
                     if (aligned.find()) {
-                        text.script(own.from(), aligned.group(1).equals("super") ? '^' : '_');
+                        text.script(closed.from(), aligned.group(1).equals("super") ? '^' : '_');
                     }
                 }
                 default -> {}

@@ -9,7 +9,7 @@ public final class ExpansionLimit {
     public static final long FLOOR = 256L << 20;
 
     /** The limit, for messages. */
-    public static final String DESCRIBED = (FLOOR >> 20) + " MiB plus " + RATIO + " times its size";
+    public static final String DESCRIPTION = (FLOOR >> 20) + " MiB plus " + RATIO + " times its size";
 
     private ExpansionLimit() {}
 

@@ -40,14 +40,14 @@ public final class Fields {
         return value;
     }
 
-    /** Returns the names of the fields with a non-empty string, list or object, except those in {@code read}. */
-    public static List<String> besides(JsonNode object, String... read) {
+    /** Returns the names of the fields with a non-empty string, list or object, except those in {@code usedKeys}. */
+    public static List<String> nonEmptyExcept(JsonNode object, String... usedKeys) {
         List<String> names = new ArrayList<>();
         object.fields().forEachRemaining(field -> {
             JsonNode value = field.getValue();
-            boolean holds =
+            boolean hasContent =
                     value.isTextual() ? !value.textValue().isBlank() : value.isContainerNode() && !value.isEmpty();
-            if (holds && !List.of(read).contains(field.getKey())) {
+            if (hasContent && !List.of(usedKeys).contains(field.getKey())) {
                 names.add(field.getKey());
             }
         });

@@ -19,8 +19,8 @@ public record JsonRow(JsonNode object, String problem) {
         return of(line, rules, other -> false);
     }
 
-    /** Parses a record strictly, but also accepts non-object values that match {@code alsoTaken}. */
-    public static JsonRow of(RawLine line, ReadingRules rules, Predicate<JsonNode> alsoTaken) {
+    /** Parses a record strictly, but also accepts non-object values that match {@code alsoAccepted}. */
+    public static JsonRow of(RawLine line, ReadingRules rules, Predicate<JsonNode> alsoAccepted) {
         if (!line.problem().isEmpty()) {
             return new JsonRow(null, line.problem());
         }
@@ -31,16 +31,16 @@ public record JsonRow(JsonNode object, String problem) {
             return new JsonRow(null, RecordParser.NOT_UTF8);
         }
         // Steel-LLM rejects a line that starts with a byte order mark.
-        boolean marked = rules == ReadingRules.CORRECTED && line.number() == 1 && json.startsWith("\uFEFF");
+        boolean hasBom = rules == ReadingRules.CORRECTED && line.number() == 1 && json.startsWith("\uFEFF");
         JsonNode record;
         try {
-            record = RecordParser.json().readTree(marked ? json.substring(1) : json);
+            record = RecordParser.json().readTree(hasBom ? json.substring(1) : json);
         } catch (JsonProcessingException e) {
             JsonLocation at = e.getLocation();
             String where = at == null ? "" : " at column " + at.getColumnNr();
-            return new JsonRow(null, "the record is not one JSON object" + where + ": " + fault(e) + advice(json));
+            return new JsonRow(null, "the record is not one JSON object" + where + ": " + errorMessage(e) + advice(json));
         }
-        return record.isObject() || alsoTaken.test(record)
+        return record.isObject() || alsoAccepted.test(record)
                 ? new JsonRow(record, "")
                 : new JsonRow(null, "the record is " + Fields.kind(record) + ", expected a JSON object");
     }
@@ -61,7 +61,7 @@ public record JsonRow(JsonNode object, String problem) {
     }
 
     /** Simplifies Jackson's message by removing character codes, setting names and lists of expected tokens. */
-    private static String fault(JsonProcessingException e) {
+    private static String errorMessage(JsonProcessingException e) {
         return e.getOriginalMessage()
                 .replaceFirst("(?s)^Trailing token.*", "a second value follows it; put each on its own line")
                 .replaceFirst("(?s) \\((?:start marker|for \\w+ starting) at .*|: enable `.*", "")

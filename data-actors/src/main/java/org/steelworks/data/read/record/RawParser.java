@@ -12,7 +12,7 @@ public interface RawParser {
     /**
      * Parses a record and reports its unused fields.
      *
-     * @param leftOut receives the names of the non-empty fields that the format omits from the text
+     * @param onOmittedField receives the names of the non-empty fields that the format omits from the text
      */
-    RawRecord parse(RawLine record, Consumer<String> leftOut);
+    RawRecord parse(RawLine record, Consumer<String> onOmittedField);
 }

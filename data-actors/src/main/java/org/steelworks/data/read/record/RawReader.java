@@ -14,7 +14,7 @@ public interface RawReader {
     RawRecord read(JsonNode record) throws MalformedRecord;
 
     /** Returns the names of the fields of an accepted record that are omitted from its text, once per occurrence. */
-    default List<String> leftOut(JsonNode record) {
+    default List<String> omittedFields(JsonNode record) {
         return List.of();
     }
 }

@@ -44,13 +44,13 @@ public final class RecordParser implements RawParser {
     }
 
     @Override
-    public RawRecord parse(RawLine line, Consumer<String> leftOut) {
+    public RawRecord parse(RawLine line, Consumer<String> onOmittedField) {
         JsonRow row = JsonRow.of(line, rules);
         if (row.object() == null) {
             return new RawRecord.Malformed(row.problem());
         }
         try {
-            return read(row.object(), leftOut);
+            return read(row.object(), onOmittedField);
         } catch (MalformedRecord e) {
             return new RawRecord.Malformed(e.getMessage());
         }
@@ -62,13 +62,13 @@ public final class RecordParser implements RawParser {
         return new String(line.bytes(), 0, bytes, StandardCharsets.UTF_8);
     }
 
-    private RawRecord read(JsonNode record, Consumer<String> leftOut) throws MalformedRecord {
+    private RawRecord read(JsonNode record, Consumer<String> onOmittedField) throws MalformedRecord {
         RawRecord read = reader.read(record);
         if (read instanceof RawRecord.Text text) {
             if (hasLoneSurrogate(text.text())) {
                 throw new MalformedRecord("the text holds half of a surrogate pair, which UTF-8 cannot express");
             }
-            reader.leftOut(record).forEach(leftOut);
+            reader.omittedFields(record).forEach(onOmittedField);
         }
         return read;
     }

@@ -26,7 +26,7 @@ public interface RecordSource extends Closeable {
     }
 
     /** Describes a record's location if its number alone is not enough. Also valid after closing. */
-    default Optional<String> place(long number) {
+    default Optional<String> location(long number) {
         return Optional.empty();
     }
 }

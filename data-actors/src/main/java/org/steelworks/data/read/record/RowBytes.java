@@ -11,18 +11,18 @@ import java.util.Arrays;
 public final class RowBytes {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     /** A byte becomes at most {@code \}u and four digits. */
-    private static final int LONGEST_ESCAPE = 6;
+    private static final int MAX_ESCAPE_BYTES = 6;
 
-    private final int longest;
+    private final int maxBytes;
     private byte[] bytes = new byte[1 << 12];
     private int size;
     private long length;
 
     /**
-     * @param longest the maximum total size of a row's strings, in bytes. Further strings are counted but not stored
+     * @param maxBytes the maximum total size of a row's strings, in bytes. Further strings are counted but not stored
      */
-    public RowBytes(int longest) {
-        this.longest = longest;
+    public RowBytes(int maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
     public void begin() {
@@ -43,7 +43,7 @@ public final class RowBytes {
 
     /** Writes a key, without a preceding comma, as nested objects need. */
     public void label(String name) {
-        escaped(name.getBytes(StandardCharsets.UTF_8));
+        writeEscaped(name.getBytes(StandardCharsets.UTF_8));
         put(':');
     }
 
@@ -59,12 +59,12 @@ public final class RowBytes {
 
     public void string(byte[] value) {
         length += escapedLength(value);
-        escaped(length <= longest ? value : new byte[0]);
+        writeEscaped(length <= maxBytes ? value : new byte[0]);
     }
 
     /** Writes the value of a JSON column. Invalid JSON is written as a string. */
     public void json(byte[] value) {
-        if (length + value.length <= longest && isJson(value)) {
+        if (length + value.length <= maxBytes && isJson(value)) {
             length += value.length;
             append(value);
         } else {
@@ -82,7 +82,7 @@ public final class RowBytes {
 
     /** Whether the row is too long, so that adding more is pointless. */
     public boolean isFull() {
-        return length > longest || size / 2 > longest;
+        return length > maxBytes || size / 2 > maxBytes;
     }
 
     /** The finished object. */
@@ -102,13 +102,13 @@ public final class RowBytes {
             if (c == '"' || c == '\\') {
                 length++;
             } else if (c >= 0 && c < ' ') {
-                length += LONGEST_ESCAPE - 1;
+                length += MAX_ESCAPE_BYTES - 1;
             }
         }
         return length;
     }
 
-    private void escaped(byte[] value) {
+    private void writeEscaped(byte[] value) {
         put('"');
         int from = 0;
         for (int i = 0; i < value.length; i++) {
@@ -124,7 +124,7 @@ public final class RowBytes {
     }
 
     private void escape(int c) {
-        room(LONGEST_ESCAPE);
+        ensureCapacity(MAX_ESCAPE_BYTES);
         bytes[size++] = '\\';
         if (c >= ' ') {
             bytes[size++] = (byte) c;
@@ -142,19 +142,19 @@ public final class RowBytes {
     }
 
     private void append(byte[] from, int start, int end) {
-        room(end - start);
+        ensureCapacity(end - start);
         System.arraycopy(from, start, bytes, size, end - start);
         size += end - start;
     }
 
     private void put(char c) {
-        room(1);
+        ensureCapacity(1);
         bytes[size++] = (byte) c;
     }
 
-    private void room(int more) {
-        if (bytes.length - size < more) {
-            bytes = Arrays.copyOf(bytes, Math.toIntExact(Math.max(2L * bytes.length, (long) size + more)));
+    private void ensureCapacity(int extraBytes) {
+        if (bytes.length - size < extraBytes) {
+            bytes = Arrays.copyOf(bytes, Math.toIntExact(Math.max(2L * bytes.length, (long) size + extraBytes)));
         }
     }
 }

@@ -23,8 +23,8 @@ public record TextField(String name) {
 
     /** Returns the field's value, or empty if it is missing. The value may be JSON null or another non-string. */
     public Optional<JsonNode> in(JsonNode record) {
-        for (String one : names()) {
-            JsonNode value = in(record, one);
+        for (String candidate : names()) {
+            JsonNode value = in(record, candidate);
             if (!value.isMissingNode()) {
                 return Optional.of(value);
             }

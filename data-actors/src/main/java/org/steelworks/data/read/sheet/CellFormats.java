@@ -23,7 +23,7 @@ final class CellFormats {
     /** Excel keeps 15 significant digits, so 0.1 + 0.2 shows as 0.3. */
     private static final MathContext DIGITS = new MathContext(15);
 
-    private static final int LONGEST_FORMAT = 255;
+    private static final int MAX_FORMAT_LENGTH = 255;
     /** The day after 9999-12-31. */
     private static final double END_OF_DATES = 2_958_466;
 
@@ -58,15 +58,15 @@ final class CellFormats {
     }
 
     private void readList(XmlPart styles, boolean isFormats) throws DamagedInput {
-        int within = styles.depth();
-        while (styles.next(within)) {
+        int parentDepth = styles.depth();
+        while (styles.next(parentDepth)) {
             String id = styles.attribute("numFmtId");
-            if (isFormats && styles.attribute("formatCode").length() <= LONGEST_FORMAT) {
+            if (isFormats && styles.attribute("formatCode").length() <= MAX_FORMAT_LENGTH) {
                 custom.put(Integer.parseInt(id), styles.attribute("formatCode"));
             } else if (styles.is("xf")) {
                 formatOfStyle.add(id.isEmpty() ? 0 : Integer.parseInt(id));
             }
-            if (Math.max(custom.size(), formatOfStyle.size()) > Workbook.MOST_ENTRIES) {
+            if (Math.max(custom.size(), formatOfStyle.size()) > Workbook.MAX_ENTRIES) {
                 throw styles.damaged();
             }
         }
@@ -102,9 +102,9 @@ final class CellFormats {
         }
     }
 
-    private String date(double days, String otherwise) {
+    private String date(double days, String fallback) {
         if (days < 0 || days >= END_OF_DATES) {
-            return otherwise;
+            return fallback;
         }
         LocalDateTime time = DateUtil.getLocalDateTime(days, from1904, true);
         if (days < 1) {

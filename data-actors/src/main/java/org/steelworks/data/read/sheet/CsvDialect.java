@@ -14,35 +14,35 @@ import java.util.Map;
  */
 record CsvDialect(char separator, boolean declared, boolean padded, boolean crEndsRows) {
     private static final String SEPARATORS = ",;\t|";
-    private static final int ROWS = 50;
+    private static final int PROBE_ROWS = 50;
 
     static CsvDialect of(String start) {
         String bare = withoutQuoted(start).replace("\r\n", "\n");
         // Python's csv module ends rows with CR CR LF on Windows, unless the file is opened with newline="".
         boolean crEndsRows = count(bare, "\r") > count(bare, "\n") || bare.contains("\r\n");
-        String[] rows = bare.split(crEndsRows ? "[\r\n]" : "\n", ROWS + 1);
+        String[] rows = bare.split(crEndsRows ? "[\r\n]" : "\n", PROBE_ROWS + 1);
         boolean declared = rows[0].matches("(?i)sep=(.)\\1*");
-        char separator = declared ? rows[0].charAt(4) : commonest(rows);
+        char separator = declared ? rows[0].charAt(4) : detectSeparator(rows);
         int padded = 0;
-        for (int i = 0; i < Math.min(rows.length, ROWS); i++) {
+        for (int i = 0; i < Math.min(rows.length, PROBE_ROWS); i++) {
             int separators = count(rows[i], String.valueOf(separator));
             padded += separators == 0 ? 0 : count(rows[i], separator + " ") == separators ? 1 : -1;
         }
         return new CsvDialect(separator, declared, padded > 0, crEndsRows);
     }
 
-    private static char commonest(String[] rows) {
+    private static char detectSeparator(String[] rows) {
         char best = ',';
         int bestRows = 0;
         int bestCount = 0;
         for (int at = 0; at < SEPARATORS.length(); at++) {
             Map<Integer, Integer> rowsByCount = new HashMap<>();
-            for (int i = 0; i < Math.min(rows.length, ROWS); i++) {
+            for (int i = 0; i < Math.min(rows.length, PROBE_ROWS); i++) {
                 int count = count(rows[i], SEPARATORS.substring(at, at + 1));
-                int alike = count == 0 ? 0 : rowsByCount.merge(count, 1, Integer::sum);
-                if (alike > bestRows || (alike == bestRows && count > bestCount)) {
+                int matchingRows = count == 0 ? 0 : rowsByCount.merge(count, 1, Integer::sum);
+                if (matchingRows > bestRows || (matchingRows == bestRows && count > bestCount)) {
                     best = SEPARATORS.charAt(at);
-                    bestRows = alike;
+                    bestRows = matchingRows;
                     bestCount = count;
                 }
             }

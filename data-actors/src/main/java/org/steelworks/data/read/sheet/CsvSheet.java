@@ -22,7 +22,7 @@ import org.steelworks.text.StrictUtf8;
 /** The rows of a CSV file in UTF-8. The parser sees one character per byte, so invalid bytes affect only their row. */
 final class CsvSheet implements Sheet {
     /** The number of bytes used to detect the dialect. */
-    private static final int LOOKED_AT = 1 << 16;
+    private static final int PROBE_BYTES = 1 << 16;
 
     private static final String BYTE_ORDER_MARK = "\u00EF\u00BB\u00BF";
     /** Hides a carriage return that is part of a cell from the parser. No byte has this value. */
@@ -45,11 +45,11 @@ final class CsvSheet implements Sheet {
         this.byLine = byLine;
     }
 
-    /** @param longest the maximum row size, in bytes */
-    static CsvSheet open(InputStream content, int longest, boolean exact) throws IOException {
-        BufferedInputStream in = new BufferedInputStream(content, 2 * LOOKED_AT);
-        in.mark(LOOKED_AT + 1);
-        byte[] bytes = new byte[LOOKED_AT];
+    /** @param maxRowBytes the maximum row size, in bytes */
+    static CsvSheet open(InputStream content, int maxRowBytes, boolean exact) throws IOException {
+        BufferedInputStream in = new BufferedInputStream(content, 2 * PROBE_BYTES);
+        in.mark(PROBE_BYTES + 1);
+        byte[] bytes = new byte[PROBE_BYTES];
         int length = 0;
         try {
             for (int read = in.read(bytes); read > 0; read = in.read(bytes, length, bytes.length - length)) {
@@ -70,7 +70,7 @@ final class CsvSheet implements Sheet {
                 .setIgnoreSurroundingSpaces(!exact || dialect.padded())
                 .setIgnoreEmptyLines(false)
                 .get();
-        Characters characters = new Characters(in, longest, !dialect.crEndsRows());
+        Characters characters = new Characters(in, maxRowBytes, !dialect.crEndsRows());
         return new CsvSheet(characters, CSVParser.parse(characters, format), dialect.declared(), exact);
     }
 
@@ -125,19 +125,19 @@ final class CsvSheet implements Sheet {
     /** Maps each byte to one character. It limits the row size, so that an unclosed quote cannot exhaust memory. */
     private static final class Characters extends Reader {
         private final BufferedInputStream in;
-        private final int longest;
+        private final int maxRowBytes;
         private final boolean hidesCr;
         private final byte[] bytes = new byte[1 << 13];
-        private long inRow;
+        private long rowBytes;
 
-        Characters(BufferedInputStream in, int longest, boolean hidesCr) {
+        Characters(BufferedInputStream in, int maxRowBytes, boolean hidesCr) {
             this.in = in;
-            this.longest = longest;
+            this.maxRowBytes = maxRowBytes;
             this.hidesCr = hidesCr;
         }
 
         void beginRow() {
-            inRow = 0;
+            rowBytes = 0;
         }
 
         @Override
@@ -147,9 +147,9 @@ final class CsvSheet implements Sheet {
                 boolean hidden = hidesCr && bytes[i] == '\r' && !endsLine(i + 1 < count ? bytes[i + 1] & 0xFF : peek());
                 into[from + i] = hidden ? HIDDEN_CR : (char) (bytes[i] & 0xFF);
             }
-            inRow += Math.max(0, count);
-            if (inRow > longest + (long) LOOKED_AT) {
-                throw new DamagedInput("a row has more than " + longest
+            rowBytes += Math.max(0, count);
+            if (rowBytes > maxRowBytes + (long) PROBE_BYTES) {
+                throw new DamagedInput("a row has more than " + maxRowBytes
                         + " bytes; a quotation mark is probably not closed, and the rest was not read");
             }
             return count;

@@ -13,7 +13,7 @@ import org.steelworks.text.chat.PlainKeys;
 final class HeaderRule {
     static final int NONE = -1;
 
-    private static final int LONGEST_NAME = 200;
+    private static final int MAX_NAME_LENGTH = 200;
     /** Four words, the end of a sentence, or more characters than a name has. */
     private static final Pattern PROSE = Pattern.compile("(?s)(?:\\S++\\s++){3}\\S.*|.*[?!。？！]|.{41,}");
 
@@ -23,15 +23,15 @@ final class HeaderRule {
      * Returns the index of the first row with the most known column names. If no row has any, returns {@link #NONE} if
      * the layout allows headerless tables, or else the first row with more than half as many cells as the fullest row.
      */
-    static int place(List<Sheet.Row> rows, TableLayout layout) {
+    static int findIndex(List<Sheet.Row> rows, TableLayout layout) {
         int best = NONE;
-        int most = 0;
+        int bestCount = 0;
         for (int i = 0; i < rows.size(); i++) {
             int known = known(rows.get(i), layout);
             // A row of data may have labels such as "human" and "story".
-            if (known > most && (best == NONE || !hasProse(rows.get(i)))) {
+            if (known > bestCount && (best == NONE || !hasProse(rows.get(i)))) {
                 best = i;
-                most = known;
+                bestCount = known;
             }
         }
         if (best != NONE || !layout.withoutHeader().isEmpty()) {
@@ -54,8 +54,8 @@ final class HeaderRule {
     static int known(Sheet.Row row, TableLayout layout) {
         return layout.knownNames()
                 .applyAsInt(row.cells().values().stream()
-                        .filter(cell -> cell.length() <= LONGEST_NAME)
-                        .map(PlainKeys::plain)
+                        .filter(cell -> cell.length() <= MAX_NAME_LENGTH)
+                        .map(PlainKeys::normalize)
                         .collect(Collectors.toSet()));
     }
 
@@ -66,7 +66,7 @@ final class HeaderRule {
         header.cells().forEach((column, cell) -> {
             String name = cell.replace("\uFEFF", "").replace('\u00A0', ' ').strip();
             if (!name.isEmpty()) {
-                names.put(column, seen.add(PlainKeys.plain(name)) ? name : name + " (" + unnamed(column) + ")");
+                names.put(column, seen.add(PlainKeys.normalize(name)) ? name : name + " (" + unnamed(column) + ")");
             }
         });
         return names;

@@ -15,7 +15,7 @@ import org.steelworks.data.read.record.RowBytes;
 /** The rows of a CSV file or a worksheet as JSON objects of strings, with the header's names. Not thread-safe. */
 public final class SheetSource implements RecordSource {
     /** The header is among this many rows that are not blank. */
-    private static final int HEADER_WITHIN = 20;
+    private static final int HEADER_SEARCH_ROWS = 20;
     /** The search for the header keeps no further rows once it has this many characters. */
     private static final int HEADER_CHARACTERS = 1 << 20;
 
@@ -23,9 +23,9 @@ public final class SheetSource implements RecordSource {
 
     private final Sheet sheet;
     private final TableLayout layout;
-    private final int longest;
+    private final int maxRowBytes;
     private final RowBytes bytes;
-    private final List<Sheet.Row> ahead = new ArrayList<>();
+    private final List<Sheet.Row> bufferedRows = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private SortedMap<Integer, String> names;
     /** The header row, or null if the table has none. */
@@ -37,21 +37,21 @@ public final class SheetSource implements RecordSource {
     private long records;
     private long repeatedHeaders;
 
-    SheetSource(Sheet sheet, TableLayout layout, int longest) {
+    SheetSource(Sheet sheet, TableLayout layout, int maxRowBytes) {
         this.sheet = sheet;
         this.layout = layout;
-        this.longest = longest;
-        this.bytes = new RowBytes(longest);
+        this.maxRowBytes = maxRowBytes;
+        this.bytes = new RowBytes(maxRowBytes);
     }
 
     /**
      * Opens a CSV file.
      *
      * @param content the UTF-8 content
-     * @param longest the maximum row size, in bytes
+     * @param maxRowBytes the maximum row size, in bytes
      */
-    public static RecordSource csv(InputStream content, TableLayout layout, int longest) throws IOException {
-        return new SheetSource(CsvSheet.open(content, longest, layout.exact()), layout, longest);
+    public static RecordSource csv(InputStream content, TableLayout layout, int maxRowBytes) throws IOException {
+        return new SheetSource(CsvSheet.open(content, maxRowBytes, layout.exact()), layout, maxRowBytes);
     }
 
     /** The number of header names that the layout recognizes. */
@@ -63,7 +63,7 @@ public final class SheetSource implements RecordSource {
     /** Whether the sheet has no cells and no read error. Valid before the first record is read. */
     boolean isEmpty() throws IOException {
         findHeader();
-        return header == null && ahead.isEmpty() && damage.isEmpty();
+        return header == null && bufferedRows.isEmpty() && damage.isEmpty();
     }
 
     /** Bytes in the cells of the last record, even if it was too long. */
@@ -86,7 +86,7 @@ public final class SheetSource implements RecordSource {
     }
 
     private Sheet.Row take() throws IOException {
-        return ahead.isEmpty() ? read() : ahead.remove(0);
+        return bufferedRows.isEmpty() ? read() : bufferedRows.remove(0);
     }
 
     private void findHeader() throws IOException {
@@ -94,29 +94,29 @@ public final class SheetSource implements RecordSource {
             return;
         }
         long characters = 0;
-        while (ahead.size() < HEADER_WITHIN && characters < HEADER_CHARACTERS) {
+        while (bufferedRows.size() < HEADER_SEARCH_ROWS && characters < HEADER_CHARACTERS) {
             Sheet.Row row = read();
             if (row == null) {
                 break;
             }
-            ahead.add(row);
+            bufferedRows.add(row);
             characters +=
                     row.cells().values().stream().mapToLong(String::length).sum();
         }
-        int at = HeaderRule.place(ahead, layout);
+        int at = HeaderRule.findIndex(bufferedRows, layout);
         if (at == HeaderRule.NONE) {
             names = new TreeMap<>();
             layout.withoutHeader().forEach(name -> names.put(names.size(), name));
             return;
         }
-        header = ahead.get(at);
+        header = bufferedRows.get(at);
         names = HeaderRule.names(header);
         if (at > 0) {
-            String text = String.join(" ", ahead.get(0).cells().values()).replaceAll("\\p{Cc}", " ");
+            String text = String.join(" ", bufferedRows.get(0).cells().values()).replaceAll("\\p{Cc}", " ");
             int shown = Math.min(EXCERPT, text.codePointCount(0, text.length()));
             notes.add(rows(at) + " above the header: \"" + text.substring(0, text.offsetByCodePoints(0, shown)) + "\"");
         }
-        ahead.subList(0, at + 1).clear();
+        bufferedRows.subList(0, at + 1).clear();
     }
 
     private static String rows(long count) {
@@ -158,8 +158,8 @@ public final class SheetSource implements RecordSource {
         byte[] json = bytes.end();
         String problem = !row.problem().isEmpty()
                 ? row.problem()
-                : bytes.length() > longest
-                        ? "the row has " + bytes.length() + " bytes, more than " + longest
+                : bytes.length() > maxRowBytes
+                        ? "the row has " + bytes.length() + " bytes, more than " + maxRowBytes
                         : wrongWidth(row);
         return new RawLine(row.number(), records++, problem.isEmpty() ? json : RawLine.excerpt(json), problem, false);
     }
@@ -170,14 +170,14 @@ public final class SheetSource implements RecordSource {
         boolean known = row.width() != Sheet.ANY_WIDTH;
         boolean overflows = width != Sheet.ANY_WIDTH
                 && row.cells().tailMap(width).values().stream().anyMatch(cell -> !cell.isBlank());
-        String has = "has " + (known ? row.width() : row.cells().lastKey() + 1) + " fields, ";
+        String messagePrefix = "has " + (known ? row.width() : row.cells().lastKey() + 1) + " fields, ";
         if (header == null) {
             return overflows || (known && row.width() < width)
-                    ? has + "a row is " + String.join(", ", names.values()) + ", or the first row names the columns"
+                    ? messagePrefix + "a row is " + String.join(", ", names.values()) + ", or the first row names the columns"
                     : "";
         }
         return overflows || (layout.exact() && row.width() != width)
-                ? has + "the first row names " + width + "; quote fields that hold separators"
+                ? messagePrefix + "the first row names " + width + "; quote fields that hold separators"
                 : "";
     }
 

@@ -19,7 +19,7 @@ import org.steelworks.text.chat.PlainKeys;
 public record TableLayout(ToIntFunction<Set<String>> knownNames, List<String> withoutHeader, boolean exact) {
     /** A table of texts or conversations, in the usual columns or in the given ones. */
     public static TableLayout ofTexts(Collection<String> columns) {
-        Set<String> named = columns.stream().map(PlainKeys::plain).collect(Collectors.toSet());
+        Set<String> named = columns.stream().map(PlainKeys::normalize).collect(Collectors.toSet());
         return new TableLayout(
                 names -> (int) names.stream()
                         .filter(name -> named.contains(name) || OrdinaryReader.isKnown(name))

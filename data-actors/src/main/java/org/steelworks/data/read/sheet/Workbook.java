@@ -25,13 +25,13 @@ import org.steelworks.data.read.record.ExpansionLimit;
  * Not thread-safe.
  */
 final class Workbook implements Closeable {
-    private static final String SAVE = "save it as .xlsx or CSV";
+    private static final String SAVE_HINT = "save it as .xlsx or CSV";
     /** Memory for shared strings, counted as two bytes per character and an overhead per string. */
     private static final long STRING_MEMORY = 1L << 30;
 
     private static final int STRING_OVERHEAD = 48;
     /** Excel allows about 65,000 cell styles. The same limit applies to sheets and relations. */
-    static final int MOST_ENTRIES = 1 << 17;
+    static final int MAX_ENTRIES = 1 << 17;
 
     /** A sheet, and the name of its XML file. */
     record Tab(String name, String part, boolean hidden) {}
@@ -70,14 +70,14 @@ final class Workbook implements Closeable {
             throw new DamagedInput(
                     isEncrypted(path)
                             ? "the workbook is encrypted with a password; save it without a password"
-                            : "the file is in the old Excel format (.xls); " + SAVE);
+                            : "the file is in the old Excel format (.xls); " + SAVE_HINT);
         }
         if (!start.startsWith("PK")) {
             throw new DamagedInput(
                     start.isEmpty()
                             ? "the file is empty; export it again"
                             : "the file is not an Excel workbook despite its name; open it in a spreadsheet program and "
-                                    + SAVE);
+                                    + SAVE_HINT);
         }
         try {
             return new ZipFile(path.toFile(), StandardCharsets.ISO_8859_1);
@@ -95,8 +95,8 @@ final class Workbook implements Closeable {
         }
     }
 
-    static DamagedInput damaged(String how) {
-        return new DamagedInput("the workbook is damaged (" + how + "); copy it again, or open it and " + SAVE);
+    static DamagedInput damaged(String detail) {
+        return new DamagedInput("the workbook is damaged (" + detail + "); copy it again, or open it and " + SAVE_HINT);
     }
 
     private void list(long fileBytes) throws DamagedInput {
@@ -116,7 +116,7 @@ final class Workbook implements Closeable {
 
     static DamagedInput tooLarge() {
         return new DamagedInput(
-                "the workbook expands to more than " + ExpansionLimit.DESCRIBED + "; save the table as CSV");
+                "the workbook expands to more than " + ExpansionLimit.DESCRIPTION + "; save the table as CSV");
     }
 
     private void load() throws IOException {
@@ -126,12 +126,12 @@ final class Workbook implements Closeable {
                 .findFirst()
                 .orElse("xl/workbook.xml");
         if (main.endsWith(".bin")) {
-            throw new DamagedInput("the file is a binary Excel workbook (.xlsb); " + SAVE);
+            throw new DamagedInput("the file is a binary Excel workbook (.xlsb); " + SAVE_HINT);
         }
         if (!parts.containsKey(main)) {
             throw new DamagedInput(
                     parts.containsKey("content.xml")
-                            ? "the file is an OpenDocument file (.ods); " + SAVE
+                            ? "the file is an OpenDocument file (.ods); " + SAVE_HINT
                             : "the file is a ZIP archive without a workbook; extract it");
         }
         Map<String, Relation> relations = relations(main);
@@ -168,15 +168,15 @@ final class Workbook implements Closeable {
 
     private void readStrings(String part) throws IOException {
         long memory = 0;
-        long most = Math.min(STRING_MEMORY, Runtime.getRuntime().maxMemory() / 2);
+        long maxMemory = Math.min(STRING_MEMORY, Runtime.getRuntime().maxMemory() / 2);
         try (XmlPart xml = part(part)) {
             while (xml.next(0)) {
                 if (xml.is("si")) {
                     String text = xml.richText();
                     strings.add(text);
                     memory += STRING_OVERHEAD + 2L * text.length();
-                    if (memory > most) {
-                        throw new DamagedInput("the workbook's text needs more than " + (most >> 20)
+                    if (memory > maxMemory) {
+                        throw new DamagedInput("the workbook's text needs more than " + (maxMemory >> 20)
                                 + " MiB of memory; save the table as CSV");
                     }
                 }
@@ -185,9 +185,9 @@ final class Workbook implements Closeable {
     }
 
     /** The parts that a part refers to, by id. The empty name stands for the whole file. */
-    private Map<String, Relation> relations(String of) throws IOException {
-        String folder = of.substring(0, of.lastIndexOf('/') + 1);
-        String name = folder + "_rels/" + of.substring(folder.length()) + ".rels";
+    private Map<String, Relation> relations(String sourcePart) throws IOException {
+        String folder = sourcePart.substring(0, sourcePart.lastIndexOf('/') + 1);
+        String name = folder + "_rels/" + sourcePart.substring(folder.length()) + ".rels";
         Map<String, Relation> relations = new HashMap<>();
         if (parts.containsKey(name)) {
             try (XmlPart xml = part(name)) {
@@ -197,7 +197,7 @@ final class Workbook implements Closeable {
                     relations.put(
                             xml.attribute("Id"),
                             new Relation(xml.attribute("Type"), part.replaceFirst("^(\\./|[^/]+/\\.\\./)", "")));
-                    if (relations.size() > MOST_ENTRIES) {
+                    if (relations.size() > MAX_ENTRIES) {
                         throw xml.damaged();
                     }
                 }

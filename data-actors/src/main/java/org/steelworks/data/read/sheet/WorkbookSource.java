@@ -28,7 +28,7 @@ public final class WorkbookSource implements RecordSource {
 
     private final Workbook book;
     private final TableLayout layout;
-    private final int longest;
+    private final int maxRowBytes;
     private final Queue<Workbook.Tab> waiting = new ArrayDeque<>();
     private final List<String> notes = new ArrayList<>();
     /** Names of the sheets that were opened, by the number of rows before them. */
@@ -41,22 +41,22 @@ public final class WorkbookSource implements RecordSource {
     private long records;
     private boolean ended;
 
-    private WorkbookSource(Workbook book, TableLayout layout, int longest, long fileBytes) {
+    private WorkbookSource(Workbook book, TableLayout layout, int maxRowBytes, long fileBytes) {
         this.book = book;
         this.layout = layout;
-        this.longest = longest;
+        this.maxRowBytes = maxRowBytes;
         this.bytesLeft = ExpansionLimit.of(fileBytes);
     }
 
     /**
      * Opens a workbook.
      *
-     * @param longest the maximum row size, in bytes
+     * @param maxRowBytes the maximum row size, in bytes
      * @throws DamagedInput if nothing can be read
      */
-    public static RecordSource open(Path path, TableLayout layout, int longest) throws IOException {
+    public static RecordSource open(Path path, TableLayout layout, int maxRowBytes) throws IOException {
         long bytes = Files.size(path);
-        WorkbookSource source = new WorkbookSource(Workbook.open(path), layout, longest, bytes);
+        WorkbookSource source = new WorkbookSource(Workbook.open(path), layout, maxRowBytes, bytes);
         try {
             source.chooseSheets();
             return source;
@@ -70,10 +70,10 @@ public final class WorkbookSource implements RecordSource {
         Map<Workbook.Tab, Integer> known = new LinkedHashMap<>();
         for (Workbook.Tab tab : book.tabs()) {
             if (tab.hidden()) {
-                notes.add("skipped " + shown(tab.name()) + ": it is hidden");
+                notes.add("skipped " + sheetLabel(tab.name()) + ": it is hidden");
                 continue;
             }
-            try (SheetSource sheet = new SheetSource(Worksheet.preview(book, tab), layout, longest)) {
+            try (SheetSource sheet = new SheetSource(Worksheet.preview(book, tab), layout, maxRowBytes)) {
                 if (!sheet.isEmpty()) {
                     known.put(tab, sheet.knownNames());
                 }
@@ -84,9 +84,9 @@ public final class WorkbookSource implements RecordSource {
                 !layout.exact() && known.keySet().stream().anyMatch(tab -> Split.of(tab.name()) == Split.TRAIN);
         known.forEach((tab, names) -> {
             if (hasTrain && Split.of(tab.name()).isHeldOut()) {
-                notes.add("skipped " + shown(tab.name()) + ": it is held out; save it as a separate file to use it");
+                notes.add("skipped " + sheetLabel(tab.name()) + ": it is held out; save it as a separate file to use it");
             } else if (names < needed || (needed == 0 && !waiting.isEmpty())) {
-                notes.add("skipped " + shown(tab.name()) + ": it has no header with the expected column names");
+                notes.add("skipped " + sheetLabel(tab.name()) + ": it has no header with the expected column names");
             } else {
                 waiting.add(tab);
             }
@@ -94,14 +94,14 @@ public final class WorkbookSource implements RecordSource {
         if (waiting.size() > 1) {
             notes.add("read "
                     + String.join(
-                            ", ", waiting.stream().map(tab -> shown(tab.name())).toList()));
+                            ", ", waiting.stream().map(tab -> sheetLabel(tab.name())).toList()));
         }
         if (book.hasCommentsOrImages()) {
             notes.add("skipped its comments and images");
         }
     }
 
-    private static String shown(String sheet) {
+    private static String sheetLabel(String sheet) {
         return "sheet \"" + sheet.replaceAll("\\p{Cc}", " ") + "\"";
     }
 
@@ -136,7 +136,7 @@ public final class WorkbookSource implements RecordSource {
         Workbook.Tab tab = waiting.poll();
         if (tab != null) {
             opened.put(rowsBefore, tab.name());
-            current = new SheetSource(Worksheet.open(book, tab), layout, longest);
+            current = new SheetSource(Worksheet.open(book, tab), layout, maxRowBytes);
         }
         return tab != null;
     }
@@ -145,7 +145,7 @@ public final class WorkbookSource implements RecordSource {
         return current == null
                 ? List.of()
                 : current.notes().stream()
-                        .map(note -> shown(opened.lastEntry().getValue()) + ": " + note)
+                        .map(note -> sheetLabel(opened.lastEntry().getValue()) + ": " + note)
                         .toList();
     }
 
@@ -157,9 +157,9 @@ public final class WorkbookSource implements RecordSource {
     }
 
     @Override
-    public Optional<String> place(long number) {
+    public Optional<String> location(long number) {
         return Optional.ofNullable(opened.lowerEntry(number))
-                .map(sheet -> shown(sheet.getValue()) + ", row " + (number - sheet.getKey()));
+                .map(sheet -> sheetLabel(sheet.getValue()) + ", row " + (number - sheet.getKey()));
     }
 
     @Override

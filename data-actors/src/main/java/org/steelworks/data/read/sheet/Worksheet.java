@@ -15,9 +15,9 @@ import org.steelworks.data.read.record.DamagedInput;
  */
 final class Worksheet implements Sheet {
     private static final Pattern RANGE = Pattern.compile("([A-Z]{1,3})([0-9]{1,7}):[A-Z]{1,3}([0-9]{1,7})");
-    private static final int COLUMNS = 1 << 14;
+    private static final int MAX_COLUMNS = 1 << 14;
     /** Bounds the memory for merged ranges. A sheet has at most this many rows. */
-    private static final int MOST_MERGES = 1 << 20;
+    private static final int MAX_MERGES = 1 << 20;
 
     private record Merged(long lastRow, String value) {}
 
@@ -44,10 +44,10 @@ final class Worksheet implements Sheet {
                 Matcher range = xml.is("mergeCell") ? RANGE.matcher(xml.attribute("ref")) : null;
                 if (range != null && range.matches() && !range.group(2).equals(range.group(3))) {
                     merges.put(
-                            place(Long.parseLong(range.group(2)), column(range.group(1))),
+                            cellIndex(Long.parseLong(range.group(2)), column(range.group(1))),
                             Long.parseLong(range.group(3)));
                 }
-                if (merges.size() > MOST_MERGES) {
+                if (merges.size() > MAX_MERGES) {
                     throw Workbook.tooLarge();
                 }
             }
@@ -79,12 +79,12 @@ final class Worksheet implements Sheet {
         position = Math.max(position + 1, number.isEmpty() ? 0 : Integer.parseInt(number));
         problem = "";
         SortedMap<Integer, String> cells = new TreeMap<>();
-        int within = xml.depth();
+        int parentDepth = xml.depth();
         int column = -1;
-        while (xml.next(within)) {
+        while (xml.next(parentDepth)) {
             if (xml.is("c")) {
                 column = xml.attribute("r").isEmpty() ? column + 1 : column(xml.attribute("r"));
-                if (column < 0 || column >= COLUMNS) {
+                if (column < 0 || column >= MAX_COLUMNS) {
                     throw xml.damaged();
                 }
                 String value = cell(column);
@@ -92,7 +92,7 @@ final class Worksheet implements Sheet {
                 value = value.indexOf('\n') >= 0 ? value : value.strip();
                 if (!value.isEmpty()) {
                     cells.put(column, value);
-                    Long lastRow = merges.get(place(position, column));
+                    Long lastRow = merges.get(cellIndex(position, column));
                     if (lastRow != null) {
                         openMerges.put(column, new Merged(lastRow, value));
                     }
@@ -111,8 +111,8 @@ final class Worksheet implements Sheet {
         String style = xml.attribute("s");
         String value = "";
         boolean formula = false;
-        int within = xml.depth();
-        while (xml.next(within)) {
+        int parentDepth = xml.depth();
+        while (xml.next(parentDepth)) {
             if (xml.is("v")) {
                 value = xml.text();
             } else if (xml.is("is")) {
@@ -142,8 +142,8 @@ final class Worksheet implements Sheet {
         };
     }
 
-    private static long place(long row, int column) {
-        return row * COLUMNS + column;
+    private static long cellIndex(long row, int column) {
+        return row * MAX_COLUMNS + column;
     }
 
     /** The column of a reference such as {@code AB12}, from 0. */

@@ -18,7 +18,7 @@ final class XmlPart implements Closeable {
     /** How a workbook stores a character that XML cannot hold. */
     private static final Pattern ESCAPE = Pattern.compile("_x([0-9A-Fa-f]{4})_");
     /** Excel allows 32,767 characters in a cell. Other writers allow more. */
-    private static final int LONGEST_CELL = 16 << 20;
+    private static final int MAX_CELL_CHARS = 16 << 20;
 
     /** The parser holds a whole tag, comment or CDATA section in memory. It delivers other text in pieces. */
     private static final int MAX_EVENT_BYTES = 16 << 20;
@@ -68,10 +68,10 @@ final class XmlPart implements Closeable {
     }
 
     /**
-     * Moves to the next descendant of the open element at depth {@code within}. Returns false when that element ends.
+     * Moves to the next descendant of the open element at depth {@code parentDepth}. Returns false when that element ends.
      */
-    boolean next(int within) throws DamagedInput {
-        while (depth >= within) {
+    boolean next(int parentDepth) throws DamagedInput {
+        while (depth >= parentDepth) {
             int event = advance();
             if (event == XMLStreamConstants.START_ELEMENT) {
                 return true;
@@ -101,8 +101,8 @@ final class XmlPart implements Closeable {
     /** Reads a string with all its formatted runs, without phonetic guides. */
     String richText() throws DamagedInput {
         StringBuilder text = new StringBuilder();
-        int within = depth;
-        while (next(within)) {
+        int parentDepth = depth;
+        while (next(parentDepth)) {
             if (is("rPh")) {
                 append(new StringBuilder());
             } else if (is("t")) {
@@ -113,14 +113,14 @@ final class XmlPart implements Closeable {
     }
 
     private StringBuilder append(StringBuilder text) throws DamagedInput {
-        int within = depth;
-        while (depth >= within) {
+        int parentDepth = depth;
+        while (depth >= parentDepth) {
             int event = advance();
             if (event == XMLStreamConstants.CHARACTERS || event == XMLStreamConstants.CDATA) {
                 text.append(xml.getTextCharacters(), xml.getTextStart(), xml.getTextLength());
             }
-            if (text.length() > LONGEST_CELL) {
-                throw new DamagedInput("a cell has more than " + LONGEST_CELL + " characters; shorten it");
+            if (text.length() > MAX_CELL_CHARS) {
+                throw new DamagedInput("a cell has more than " + MAX_CELL_CHARS + " characters; shorten it");
             }
         }
         return text;

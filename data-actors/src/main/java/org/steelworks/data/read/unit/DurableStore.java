@@ -19,13 +19,13 @@ public final class DurableStore implements UnitStore {
     }
 
     @Override
-    public void publish(Path aside, Path target) throws IOException {
-        Disk.publish(aside, target);
+    public void publish(Path tempFile, Path target) throws IOException {
+        Disk.publish(tempFile, target);
     }
 
     @Override
     public void append(Path file, String line) throws IOException {
-        boolean fresh = !Files.exists(file);
+        boolean isNew = !Files.exists(file);
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.APPEND)) {
             ByteBuffer bytes = ByteBuffer.wrap((line + "\n").getBytes(StandardCharsets.UTF_8));
@@ -34,7 +34,7 @@ public final class DurableStore implements UnitStore {
             }
             channel.force(true);
         }
-        if (fresh) {
+        if (isNew) {
             Disk.sync(file.toAbsolutePath().getParent());
         }
     }

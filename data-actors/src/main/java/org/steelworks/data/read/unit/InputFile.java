@@ -29,7 +29,7 @@ public record InputFile(
      * Whether the file can be split into independent byte ranges. Transcoded files cannot, because transcoding changes
      * the offsets.
      */
-    boolean isDivisible() {
+    boolean isSplittable() {
         return encoding == Encoding.UTF_8 && container.isDivisible(source);
     }
 }

@@ -15,18 +15,18 @@ public record TextFiles(Document document, Encoding encoding) {
     private static final String AUTO = "auto";
 
     /** One document per file, with automatic encoding detection. */
-    public static final TextFiles USUAL = new TextFiles(Document.FILE, null);
+    public static final TextFiles DEFAULT = new TextFiles(Document.FILE, null);
 
     /**
      * Applies a recipe's settings. The value {@code auto} keeps the current setting.
      *
-     * @param said the key of a {@link Document}, or {@code auto}
-     * @param encodingSaid the key of an encoding, or {@code auto}
+     * @param documentKey the key of a {@link Document}, or {@code auto}
+     * @param encodingKey the key of an encoding, or {@code auto}
      */
-    public TextFiles unless(String said, String encodingSaid) {
+    public TextFiles withOverrides(String documentKey, String encodingKey) {
         return new TextFiles(
-                said.equals(AUTO) ? document : Document.of(said),
-                encodingSaid.equals(AUTO) ? encoding : Encoding.of(encodingSaid));
+                documentKey.equals(AUTO) ? document : Document.of(documentKey),
+                encodingKey.equals(AUTO) ? encoding : Encoding.of(encodingKey));
     }
 
     /** The part of a text file that forms one document. */

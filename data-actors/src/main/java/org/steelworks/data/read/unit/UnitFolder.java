@@ -17,10 +17,10 @@ import org.steelworks.core.io.Disk;
  */
 public record UnitFolder(Path folder) {
     private static final Pattern NAME = Pattern.compile("\\.prepare-[0-9a-f]{32}(\\.gone)?");
-    private static final String GONE = ".gone";
-    private static final String ASIDE = ".aside";
-    private static final String OWNER = "owner-";
-    private static final String RULES = "rules-";
+    private static final String DELETED_SUFFIX = ".gone";
+    private static final String TEMP_SUFFIX = ".aside";
+    private static final String OWNER_PREFIX = "owner-";
+    private static final String RULES_PREFIX = "rules-";
 
     /** The kinds of output file of a unit. */
     public enum Part {
@@ -32,10 +32,10 @@ public record UnitFolder(Path folder) {
         /** A JSON object that describes the operators' effects. */
         EVIDENCE("json");
 
-        private final String ending;
+        private final String extension;
 
-        Part(String ending) {
-            this.ending = ending;
+        Part(String extension) {
+            this.extension = extension;
         }
     }
 
@@ -46,29 +46,29 @@ public record UnitFolder(Path folder) {
 
     /** The folders of other plans beside this one, which are unfinished. */
     public List<UnitFolder> others() throws IOException {
-        Path own = folder.toAbsolutePath();
-        return list(own.getParent()).stream()
+        Path self = folder.toAbsolutePath();
+        return list(self.getParent()).stream()
                 .filter(path -> NAME.matcher(path.getFileName().toString()).matches())
-                .filter(path -> !path.equals(own) && !path.toString().endsWith(GONE))
+                .filter(path -> !path.equals(self) && !path.toString().endsWith(DELETED_SUFFIX))
                 .map(UnitFolder::new)
                 .toList();
     }
 
     /** Records the version of the preprocessing rules that produce the units. */
     public void markRules(int version) throws IOException {
-        Files.write(folder.resolve(RULES + version), new byte[0]);
+        Files.write(folder.resolve(RULES_PREFIX + version), new byte[0]);
     }
 
     /** Whether the units were produced by this version of the rules. Folders from the first releases have no marker. */
     public boolean hasRules(int version) {
-        return Files.exists(folder.resolve(RULES + version));
+        return Files.exists(folder.resolve(RULES_PREFIX + version));
     }
 
     /** Removes the folders of all other plans beside this one. */
     public void removeOthers() throws IOException {
-        Path own = folder.toAbsolutePath();
-        for (Path path : list(own.getParent())) {
-            if (NAME.matcher(path.getFileName().toString()).matches() && !path.equals(own)) {
+        Path self = folder.toAbsolutePath();
+        for (Path path : list(self.getParent())) {
+            if (NAME.matcher(path.getFileName().toString()).matches() && !path.equals(self)) {
                 delete(path);
             }
         }
@@ -78,19 +78,19 @@ public record UnitFolder(Path folder) {
      * Makes this coordinator the folder's owner. Removes the previous owner's marker and the temporary files of
      * unfinished attempts.
      */
-    public void own(String owner) throws IOException {
+    public void claim(String owner) throws IOException {
         for (Path path : list(folder)) {
             String name = path.getFileName().toString();
-            if (name.startsWith(OWNER) || name.endsWith(ASIDE)) {
+            if (name.startsWith(OWNER_PREFIX) || name.endsWith(TEMP_SUFFIX)) {
                 Files.deleteIfExists(path);
             }
         }
-        Files.createFile(folder.resolve(OWNER + owner));
+        Files.createFile(folder.resolve(OWNER_PREFIX + owner));
     }
 
-    /** Whether the folder exists and is {@link #own owned} by that coordinator. */
+    /** Whether the folder exists and is {@link #claim owned} by that coordinator. */
     public boolean isOwnedBy(String owner) {
-        return Files.exists(folder.resolve(OWNER + owner));
+        return Files.exists(folder.resolve(OWNER_PREFIX + owner));
     }
 
     /** The final path of a unit's output file. The file is complete if it exists. */
@@ -98,12 +98,12 @@ public record UnitFolder(Path folder) {
         // Avoid the slow Formatter, because deduplication calls this for every signature that it reads.
         String number = Integer.toString(unit);
         return folder.resolve("unit-" + "0".repeat(Math.max(0, 8 - number.length())) + number + "."
-                + part.name().toLowerCase(Locale.ROOT) + "." + part.ending);
+                + part.name().toLowerCase(Locale.ROOT) + "." + part.extension);
     }
 
     /** The temporary path of a unit's output file while an attempt writes it. */
-    public Path aside(int unit, Part part, String attempt) {
-        return folder.resolve("unit-%08d.%s.%s".formatted(unit, part.name().toLowerCase(Locale.ROOT), attempt) + ASIDE);
+    public Path tempFile(int unit, Part part, String attempt) {
+        return folder.resolve("unit-%08d.%s.%s".formatted(unit, part.name().toLowerCase(Locale.ROOT), attempt) + TEMP_SUFFIX);
     }
 
     Path ledger() {
@@ -112,11 +112,11 @@ public record UnitFolder(Path folder) {
 
     /** Deletes the folder. It is renamed first, so that it disappears atomically for any remaining writer. */
     public void remove() throws IOException {
-        Path gone = folder.resolveSibling(folder.getFileName() + GONE);
-        delete(gone);
+        Path renamed = folder.resolveSibling(folder.getFileName() + DELETED_SUFFIX);
+        delete(renamed);
         if (Files.exists(folder)) {
-            Disk.rename(folder, gone);
-            delete(gone);
+            Disk.rename(folder, renamed);
+            delete(renamed);
         }
     }
 

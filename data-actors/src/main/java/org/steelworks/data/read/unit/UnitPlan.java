@@ -17,7 +17,7 @@ public final class UnitPlan {
     public static List<Unit> of(List<InputFile> files, long unitBytes, boolean wholeFiles) {
         List<Unit> units = new ArrayList<>();
         for (InputFile file : files) {
-            boolean whole = wholeFiles || !file.isDivisible();
+            boolean whole = wholeFiles || !file.isSplittable();
             long length = whole ? Math.max(1, file.bytes()) : unitBytes;
             for (long start = 0; start < file.bytes(); start += length) {
                 units.add(new Unit(units.size(), file, start, Math.min(file.bytes(), start + length)));

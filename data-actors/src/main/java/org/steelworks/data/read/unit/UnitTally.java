@@ -30,7 +30,7 @@ public record UnitTally(
         Map<String, Long> leftOut,
         List<OperatorTally> operators) {
     /** Field names beyond this limit share one counter, because some inputs use data as field names. */
-    private static final int MOST_NAMES = 100;
+    private static final int MAX_FIELD_NAMES = 100;
 
     private static final String OTHERS = "other fields";
 
@@ -39,7 +39,7 @@ public record UnitTally(
 
     public UnitTally {
         skipped = Collections.unmodifiableMap(new TreeMap<>(skipped));
-        leftOut = Collections.unmodifiableMap(fewNames(leftOut));
+        leftOut = Collections.unmodifiableMap(limitNames(leftOut));
         operators = List.copyOf(operators);
     }
 
@@ -67,32 +67,32 @@ public record UnitTally(
     }
 
     /** Returns a copy with a new kept count and new operator statistics. */
-    public UnitTally with(long keptNow, List<OperatorTally> operatorsNow) {
-        return new UnitTally(lines, records, blank, documents, keptNow, quarantined, skipped, leftOut, operatorsNow);
+    public UnitTally with(long newKept, List<OperatorTally> newOperators) {
+        return new UnitTally(lines, records, blank, documents, newKept, quarantined, skipped, leftOut, newOperators);
     }
 
-    private static Map<String, Long> fewNames(Map<String, Long> counts) {
-        Map<String, Long> few = new TreeMap<>();
+    private static Map<String, Long> limitNames(Map<String, Long> counts) {
+        Map<String, Long> limited = new TreeMap<>();
         // The map is null in tallies stored by an earlier version.
         (counts == null ? Map.<String, Long>of() : new TreeMap<>(counts))
                 .forEach((name, count) ->
-                        few.merge(few.size() < MOST_NAMES || few.containsKey(name) ? name : OTHERS, count, Long::sum));
-        return few;
+                        limited.merge(limited.size() < MAX_FIELD_NAMES || limited.containsKey(name) ? name : OTHERS, count, Long::sum));
+        return limited;
     }
 
-    private static Map<String, Long> sum(Map<String, Long> one, Map<String, Long> other) {
-        Map<String, Long> sum = new TreeMap<>(one);
-        other.forEach((name, count) -> sum.merge(name, count, Long::sum));
+    private static Map<String, Long> sum(Map<String, Long> first, Map<String, Long> second) {
+        Map<String, Long> sum = new TreeMap<>(first);
+        second.forEach((name, count) -> sum.merge(name, count, Long::sum));
         return sum;
     }
 
-    private static List<OperatorTally> sum(List<OperatorTally> one, List<OperatorTally> other) {
-        if (one.isEmpty() || other.isEmpty()) {
-            return one.isEmpty() ? other : one;
+    private static List<OperatorTally> sum(List<OperatorTally> first, List<OperatorTally> second) {
+        if (first.isEmpty() || second.isEmpty()) {
+            return first.isEmpty() ? second : first;
         }
         List<OperatorTally> sums = new ArrayList<>();
-        for (int i = 0; i < one.size(); i++) {
-            sums.add(one.get(i).plus(other.get(i)));
+        for (int i = 0; i < first.size(); i++) {
+            sums.add(first.get(i).plus(second.get(i)));
         }
         return sums;
     }

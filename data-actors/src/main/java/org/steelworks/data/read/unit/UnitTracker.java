@@ -29,8 +29,8 @@ public final class UnitTracker {
     /** Reduced concurrency limits for nodes that have refused work. */
     private final Map<String, Integer> limits = new HashMap<>();
 
-    private int perPlace;
-    private int resting;
+    private int maxPerNode;
+    private int backingOff;
     private long attempts;
 
     /**
@@ -38,22 +38,22 @@ public final class UnitTracker {
      *
      * @param attempt an ID that is unique across all attempts and units
      */
-    public record Deal(int unit, String place, String attempt) {}
+    public record Deal(int unit, String node, String attempt) {}
 
     /**
      * @param owner the prefix of attempt IDs, which must be unique among the plan's trackers
      * @param units the units to process, in starting order
-     * @param perPlace the maximum number of concurrent units per node
+     * @param maxPerNode the maximum number of concurrent units per node
      */
-    public UnitTracker(String owner, Collection<Integer> units, int perPlace) {
+    public UnitTracker(String owner, Collection<Integer> units, int maxPerNode) {
         this.owner = owner;
-        this.perPlace = perPlace;
+        this.maxPerNode = maxPerNode;
         waiting.addAll(units);
     }
 
     /** Starts another round of work after {@link #isAllDone}. The nodes stay open, and attempt IDs remain unique. */
-    public void next(Collection<Integer> units, int unitsPerPlace) {
-        perPlace = unitsPerPlace;
+    public void startRound(Collection<Integer> units, int unitsPerNode) {
+        maxPerNode = unitsPerNode;
         failures.clear();
         limits.clear();
         waiting.addAll(units);
@@ -64,57 +64,57 @@ public final class UnitTracker {
      *
      * @return false if the node has no units, in which case its limit is one
      */
-    public boolean full(String place) {
-        int units = inWork(place);
-        limits.put(place, Math.max(1, units));
+    public boolean markFull(String node) {
+        int units = runningOn(node);
+        limits.put(node, Math.max(1, units));
         return units > 0;
     }
 
     /** Starts assigning units to the node. */
-    public void open(String place) {
-        open.putIfAbsent(place, inWork(place));
+    public void open(String node) {
+        open.putIfAbsent(node, runningOn(node));
     }
 
     /** Stops assigning units to the node. It keeps its running units until they finish, fail or are returned. */
-    public void close(String place) {
-        open.remove(place);
+    public void close(String node) {
+        open.remove(node);
     }
 
-    private int inWork(String place) {
+    private int runningOn(String node) {
         return (int) working.values().stream()
-                .filter(deal -> deal.place().equals(place))
+                .filter(assignment -> assignment.node().equals(node))
                 .count();
     }
 
     /** Assigns queued units to nodes with free capacity, least busy first, and marks them as running. */
-    public List<Deal> deal() {
-        List<Deal> deals = new ArrayList<>();
+    public List<Deal> assign() {
+        List<Deal> assignments = new ArrayList<>();
         while (!waiting.isEmpty()) {
-            String place = open.entrySet().stream()
-                    .filter(entry -> entry.getValue() < limits.getOrDefault(entry.getKey(), perPlace))
+            String node = open.entrySet().stream()
+                    .filter(entry -> entry.getValue() < limits.getOrDefault(entry.getKey(), maxPerNode))
                     .min(Map.Entry.comparingByValue(Comparator.naturalOrder()))
                     .map(Map.Entry::getKey)
                     .orElse(null);
-            if (place == null) {
+            if (node == null) {
                 break;
             }
             attempts++;
-            Deal deal = new Deal(waiting.removeFirst(), place, owner + "-" + attempts);
-            working.put(deal.attempt(), deal);
-            open.merge(place, 1, Integer::sum);
-            deals.add(deal);
+            Deal assignment = new Deal(waiting.removeFirst(), node, owner + "-" + attempts);
+            working.put(assignment.attempt(), assignment);
+            open.merge(node, 1, Integer::sum);
+            assignments.add(assignment);
         }
-        return deals;
+        return assignments;
     }
 
     /** Records a successful attempt. Returns its unit, or empty if the attempt is not running. */
     public OptionalInt done(String attempt) {
-        limits.computeIfPresent(place(attempt), (place, limit) -> Math.min(perPlace, limit + 1));
+        limits.computeIfPresent(node(attempt), (node, limit) -> Math.min(maxPerNode, limit + 1));
         return end(attempt);
     }
 
     /**
-     * Records a failed attempt. Its unit is not retried until {@link #again} is called.
+     * Records a failed attempt. Its unit is not retried until {@link #retry} is called.
      *
      * @return the unit's failure count, or empty if the attempt is not running
      */
@@ -123,7 +123,7 @@ public final class UnitTracker {
         if (unit.isEmpty()) {
             return unit;
         }
-        resting++;
+        backingOff++;
         return OptionalInt.of(failures.merge(unit.getAsInt(), 1, Integer::sum));
     }
 
@@ -135,30 +135,30 @@ public final class UnitTracker {
     }
 
     /** Requeues a failed unit after its backoff. */
-    public void again(int unit) {
-        resting--;
+    public void retry(int unit) {
+        backingOff--;
         waiting.addLast(unit);
     }
 
     private OptionalInt end(String attempt) {
-        Deal deal = working.remove(attempt);
-        if (deal == null) {
+        Deal assignment = working.remove(attempt);
+        if (assignment == null) {
             return OptionalInt.empty();
         }
-        open.computeIfPresent(deal.place(), (place, units) -> units - 1);
-        return OptionalInt.of(deal.unit());
+        open.computeIfPresent(assignment.node(), (node, units) -> units - 1);
+        return OptionalInt.of(assignment.unit());
     }
 
     /** The unit of a running attempt. */
     public OptionalInt unit(String attempt) {
-        Deal deal = working.get(attempt);
-        return deal == null ? OptionalInt.empty() : OptionalInt.of(deal.unit());
+        Deal assignment = working.get(attempt);
+        return assignment == null ? OptionalInt.empty() : OptionalInt.of(assignment.unit());
     }
 
     /** The node of a running attempt, or null. */
-    public String place(String attempt) {
-        Deal deal = working.get(attempt);
-        return deal == null ? null : deal.place();
+    public String node(String attempt) {
+        Deal assignment = working.get(attempt);
+        return assignment == null ? null : assignment.node();
     }
 
     /** The IDs of the running attempts. */
@@ -167,8 +167,8 @@ public final class UnitTracker {
     }
 
     /** The number of nodes with running units. */
-    public long busyPlaces() {
-        return working.values().stream().map(Deal::place).distinct().count();
+    public long busyNodes() {
+        return working.values().stream().map(Deal::node).distinct().count();
     }
 
     /** Whether units are queued but no node accepts work. */
@@ -178,6 +178,6 @@ public final class UnitTracker {
 
     /** Whether every unit is done. */
     public boolean isAllDone() {
-        return waiting.isEmpty() && working.isEmpty() && resting == 0;
+        return waiting.isEmpty() && working.isEmpty() && backingOff == 0;
     }
 }

@@ -47,11 +47,11 @@ public final class Packer {
         tokens += from;
         while (used + (ids.length - from) > elements) {
             int part = (int) (elements - used);
-            pass(ids, from, from + part);
+            emit(ids, from, from + part);
             from += part;
             seal();
         }
-        pass(ids, from, ids.length);
+        emit(ids, from, ids.length);
     }
 
     /** Ends the packing, and applies the rule to the unsealed last shard. */
@@ -76,7 +76,7 @@ public final class Packer {
         return sealed;
     }
 
-    private void pass(int[] ids, int from, int to) {
+    private void emit(int[] ids, int from, int to) {
         if (from < to) {
             shards.tokens(ids, from, to);
             used += to - from;

@@ -64,17 +64,17 @@ class DataNodesActorTest {
     Path temp;
 
     private ActorTestKit kit;
-    private final List<NodeNews> news = Collections.synchronizedList(new ArrayList<>());
-    private final List<PrepareProgress> seen = Collections.synchronizedList(new ArrayList<>());
+    private final List<NodeNews> nodeEvents = Collections.synchronizedList(new ArrayList<>());
+    private final List<PrepareProgress> progressUpdates = Collections.synchronizedList(new ArrayList<>());
     private final ProgressListener listener = new ProgressListener() {
         @Override
         public void progress(PrepareProgress progress) {
-            seen.add(progress);
+            progressUpdates.add(progress);
         }
 
         @Override
-        public void node(NodeNews told) {
-            news.add(told);
+        public void node(NodeNews event) {
+            nodeEvents.add(event);
         }
     };
 
@@ -112,7 +112,7 @@ class DataNodesActorTest {
                 .withUnitBytes(1500);
     }
 
-    private Map<String, String> whole() throws Exception {
+    private Map<String, String> referenceResult() throws Exception {
         CleaningEnd.of(PrepareRun.start(spec("whole"), kit.system(), ProgressListener.NONE));
         return result("whole");
     }
@@ -130,7 +130,7 @@ class DataNodesActorTest {
     }
 
     /** Registers a test probe as a host. */
-    private TestProbe<UnitHost.Command> puppet() {
+    private TestProbe<UnitHost.Command> fakeHost() {
         TestProbe<UnitHost.Command> probe = kit.createTestProbe(UnitHost.Command.class);
         TestProbe<Receptionist.Registered> registered = kit.createTestProbe(Receptionist.Registered.class);
         kit.system().receptionist().tell(Receptionist.register(UnitHost.KEY, probe.getRef(), registered.getRef()));
@@ -138,8 +138,8 @@ class DataNodesActorTest {
         return probe;
     }
 
-    private static UnitHost.Do order(TestProbe<UnitHost.Command> puppet) {
-        return (UnitHost.Do) puppet.receiveMessage(WAIT);
+    private static UnitHost.Do order(TestProbe<UnitHost.Command> fakeHost) {
+        return (UnitHost.Do) fakeHost.receiveMessage(WAIT);
     }
 
     @ParameterizedTest
@@ -151,16 +151,16 @@ class DataNodesActorTest {
 
         PrepareReport report = CleaningEnd.of(onNodes("out"));
 
-        assertThat(result("out")).isEqualTo(whole());
+        assertThat(result("out")).isEqualTo(referenceResult());
         assertThat(report.total().quarantined()).isEqualTo(36);
-        assertThat(seen.get(seen.size() - 1).bytesDone()).isEqualTo(seen.get(0).bytesTotal());
-        assertThat(seen).extracting(PrepareProgress::nodes).contains(hosts);
-        assertThat(news).extracting(NodeNews::what).containsOnly(What.JOINED).hasSize(hosts);
+        assertThat(progressUpdates.get(progressUpdates.size() - 1).bytesDone()).isEqualTo(progressUpdates.get(0).bytesTotal());
+        assertThat(progressUpdates).extracting(PrepareProgress::nodes).contains(hosts);
+        assertThat(nodeEvents).extracting(NodeNews::type).containsOnly(What.JOINED).hasSize(hosts);
     }
 
     @Test
-    void shouldDoTheUnitsOfALostNodeElsewhereAndBeSafeFromItsReturn() throws Exception {
-        TestProbe<UnitHost.Command> paused = puppet();
+    void shouldReassignUnitsOfALostNodeAndIgnoreItsLateResults() throws Exception {
+        TestProbe<UnitHost.Command> paused = fakeHost();
         PrepareRun run = onNodes("out");
         UnitHost.Do first = order(paused);
         UnitHost.Do second = order(paused);
@@ -173,42 +173,42 @@ class DataNodesActorTest {
         host(2);
         CleaningEnd.of(run);
 
-        assertThat(result("out")).isEqualTo(whole());
-        assertThat(news).extracting(NodeNews::what).doesNotContain(What.FAILED);
+        assertThat(result("out")).isEqualTo(referenceResult());
+        assertThat(nodeEvents).extracting(NodeNews::type).doesNotContain(What.FAILED);
         Map<String, String> before = result("out");
         assertThatThrownBy(() -> attempt(second.order())).isInstanceOf(CompletionException.class);
         assertThat(result("out")).isEqualTo(before);
     }
 
     private long moved() {
-        return List.copyOf(news).stream()
-                .filter(told ->
-                        told.what() == What.MOVED && told.reason().english().contains("is done elsewhere"))
+        return List.copyOf(nodeEvents).stream()
+                .filter(event ->
+                        event.type() == What.MOVED && event.reason().english().contains("is done elsewhere"))
                 .count();
     }
 
     /** Processes a unit without checking that the order is still current. */
     private UnitTally attempt(UnitOrder order) {
-        var cleaning = Executors.newSingleThreadExecutor();
+        var executor = Executors.newSingleThreadExecutor();
         try {
             return new PrepareFlow(
                             order.plan(RECIPE.read().recipe(), 1),
                             order.unitFolder(),
                             new DurableStore(),
-                            cleaning,
+                            executor,
                             System::nanoTime)
                     .run(order.unit(), order.attempt(), kit.system(), bytes -> {})
                     .toCompletableFuture()
                     .join();
         } finally {
-            cleaning.shutdown();
+            executor.shutdown();
         }
     }
 
     @Test
     void shouldWaitWithAReasonWhileNoNodeCanDoAUnit() throws Exception {
         PrepareRun run = onNodes("out");
-        TestProbe<UnitHost.Command> unfit = puppet();
+        TestProbe<UnitHost.Command> unfit = fakeHost();
         for (int i = 0; i < 2; i++) {
             UnitHost.Do order = order(unfit);
             order.replyTo()
@@ -217,23 +217,23 @@ class DataNodesActorTest {
         }
         Awaitility.await()
                 .atMost(WAIT)
-                .until(() -> !seen.isEmpty()
-                        && seen.get(seen.size() - 1)
+                .until(() -> !progressUpdates.isEmpty()
+                        && progressUpdates.get(progressUpdates.size() - 1)
                                 .heldUp()
                                 .english()
                                 .contains("this node: the input file x is missing there"));
-        assertThat(seen.get(0).heldUp().english()).startsWith("the job waits for a data node");
-        assertThat(news).extracting(NodeNews::what).contains(What.REFUSED, What.MOVED);
+        assertThat(progressUpdates.get(0).heldUp().english()).startsWith("the job waits for a data node");
+        assertThat(nodeEvents).extracting(NodeNews::type).contains(What.REFUSED, What.MOVED);
 
         host(2);
         CleaningEnd.of(run);
 
-        assertThat(seen.get(seen.size() - 1).heldUp().english()).isEmpty();
-        assertThat(result("out")).isEqualTo(whole());
+        assertThat(progressUpdates.get(progressUpdates.size() - 1).heldUp().english()).isEmpty();
+        assertThat(result("out")).isEqualTo(referenceResult());
     }
 
     /** Registers a host that answers every order with the given function. */
-    private void answering(Function<String, UnitReport> answer) {
+    private void registerStubHost(Function<String, UnitReport> answer) {
         ActorRef<UnitHost.Command> host = kit.spawn(Behaviors.receive(UnitHost.Command.class)
                 .onMessage(UnitHost.Do.class, order -> {
                     order.replyTo().tell(answer.apply(order.order().attempt()));
@@ -245,17 +245,17 @@ class DataNodesActorTest {
 
     @Test
     void shouldFailWhenAUnitFailsAgainAndAgain() {
-        answering(attempt -> new UnitReport.Failed(attempt, "the disk is full"));
+        registerStubHost(attempt -> new UnitReport.Failed(attempt, "the disk is full"));
 
         assertThatThrownBy(() -> CleaningEnd.of(onNodes("out")))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("failed 3 times: the disk is full");
-        assertThat(news).extracting(NodeNews::what).contains(What.FAILED);
+        assertThat(nodeEvents).extracting(NodeNews::type).contains(What.FAILED);
     }
 
     @Test
-    void shouldNotBelieveADoneWithoutFiles() {
-        answering(attempt -> new UnitReport.Done(attempt, UnitTally.NONE));
+    void shouldRejectACompletionWithoutOutputFiles() {
+        registerStubHost(attempt -> new UnitReport.Done(attempt, UnitTally.NONE));
 
         assertThatThrownBy(() -> CleaningEnd.of(onNodes("out")))
                 .isInstanceOf(PrepareFailure.class)
@@ -263,14 +263,14 @@ class DataNodesActorTest {
     }
 
     @Test
-    void shouldLetNodesKnowThatTheirUnitsAreNotWantedAnyMore() throws Exception {
-        TestProbe<UnitHost.Command> puppet = puppet();
+    void shouldCancelRemoteUnitsOnStop() throws Exception {
+        TestProbe<UnitHost.Command> fakeHost = fakeHost();
         PrepareRun run = onNodes("out");
-        UnitHost.Do order = order(puppet);
+        UnitHost.Do order = order(fakeHost);
 
         run.stop();
 
-        puppet.expectTerminated(order.replyTo(), WAIT);
+        fakeHost.expectTerminated(order.replyTo(), WAIT);
         assertThatThrownBy(() -> CleaningEnd.of(run))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("was stopped");
@@ -278,41 +278,41 @@ class DataNodesActorTest {
 
     @Test
     void shouldMakeAnAttemptOnceHoweverOftenItIsOrdered() throws Exception {
-        TestProbe<UnitHost.Command> puppet = puppet();
+        TestProbe<UnitHost.Command> fakeHost = fakeHost();
         PrepareRun run = onNodes("out");
-        UnitOrder order = order(puppet).order();
+        UnitOrder order = order(fakeHost).order();
         // Stop the run, so that the host receives only the test's orders.
         run.stop();
         assertThatThrownBy(() -> CleaningEnd.of(run)).hasMessageContaining("was stopped");
         ActorRef<UnitHost.Command> host = host(1);
-        TestProbe<UnitReport> asker = kit.createTestProbe(UnitReport.class);
-        UnitHost.Do asked = new UnitHost.Do(order, asker.getRef());
+        TestProbe<UnitReport> requester = kit.createTestProbe(UnitReport.class);
+        UnitHost.Do request = new UnitHost.Do(order, requester.getRef());
 
-        host.tell(asked);
-        host.tell(asked);
-        UnitReport end = end(asker);
+        host.tell(request);
+        host.tell(request);
+        UnitReport end = end(requester);
         assertThat(end).isInstanceOf(UnitReport.Done.class);
         Path documents = order.unitFolder().part(order.piece().number(), UnitFolder.Part.DOCUMENTS);
         Object written = Files.readAttributes(documents, "unix:ino").get("ino");
-        host.tell(asked);
+        host.tell(request);
 
-        assertThat(end(asker)).isEqualTo(end);
+        assertThat(end(requester)).isEqualTo(end);
         assertThat(Files.readAttributes(documents, "unix:ino").get("ino")).isEqualTo(written);
     }
 
-    private static UnitReport end(TestProbe<UnitReport> asker) {
-        UnitReport report = asker.receiveMessage(WAIT);
+    private static UnitReport end(TestProbe<UnitReport> requester) {
+        UnitReport report = requester.receiveMessage(WAIT);
         while (report instanceof UnitReport.Read) {
-            report = asker.receiveMessage(WAIT);
+            report = requester.receiveMessage(WAIT);
         }
         return report;
     }
 
     @Test
-    void shouldRefuseWithTheReasonWhatItCannotDo() throws Exception {
-        TestProbe<UnitHost.Command> puppet = puppet();
+    void shouldRefuseAnUnusableOrderWithAReason() throws Exception {
+        TestProbe<UnitHost.Command> fakeHost = fakeHost();
         PrepareRun run = onNodes("out");
-        UnitOrder order = order(puppet).order();
+        UnitOrder order = order(fakeHost).order();
         run.stop();
         assertThatThrownBy(() -> CleaningEnd.of(run)).hasMessageContaining("was stopped");
         ActorRef<UnitHost.Command> host = host(1);
@@ -327,10 +327,10 @@ class DataNodesActorTest {
     }
 
     @Test
-    void shouldRefuseARecipeThatIsAnotherHere() throws Exception {
-        TestProbe<UnitHost.Command> puppet = puppet();
+    void shouldRefuseARecipeWithADifferentDigest() throws Exception {
+        TestProbe<UnitHost.Command> fakeHost = fakeHost();
         PrepareRun run = onNodes("out");
-        UnitOrder order = order(puppet).order();
+        UnitOrder order = order(fakeHost).order();
         run.stop();
         assertThatThrownBy(() -> CleaningEnd.of(run)).hasMessageContaining("was stopped");
         UnitOrder.Rules rules = order.rules();
@@ -351,11 +351,11 @@ class DataNodesActorTest {
     }
 
     private String refusal(ActorRef<UnitHost.Command> host, UnitOrder order, String attempt) {
-        TestProbe<UnitReport> asker = kit.createTestProbe(UnitReport.class);
+        TestProbe<UnitReport> requester = kit.createTestProbe(UnitReport.class);
         host.tell(new UnitHost.Do(
                 new UnitOrder(attempt, order.owner(), order.folder(), order.rules(), order.piece(), null),
-                asker.getRef()));
-        UnitReport.Returned returned = asker.expectMessageClass(UnitReport.Returned.class, WAIT);
+                requester.getRef()));
+        UnitReport.Returned returned = requester.expectMessageClass(UnitReport.Returned.class, WAIT);
         assertThat(returned.why()).isEqualTo(UnitReport.Why.UNFIT);
         return returned.reason();
     }
@@ -388,8 +388,8 @@ class DataNodesActorTest {
         CleaningEnd.of(PrepareRun.onDataNodes(spec, RECIPE, PrepareSteps.IN_PROCESS, kit.system(), listener));
 
         assertThat(lost).isCompletedWithValueMatching(task -> task.stage().size() == 5);
-        assertThat(news)
-                .anyMatch(told -> told.reason().english().contains("of the duplicate search is done elsewhere"));
+        assertThat(nodeEvents)
+                .anyMatch(event -> event.reason().english().contains("of the duplicate search is done elsewhere"));
         assertThat(Files.readAllLines(temp.resolve("out/texts.jsonl")).stream()
                         .filter(line -> line.contains("document number"))
                         .toList())

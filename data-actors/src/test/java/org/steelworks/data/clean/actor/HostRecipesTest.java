@@ -17,7 +17,7 @@ class HostRecipesTest {
     Path folder;
 
     @Test
-    void shouldReadARecipeAgainWhenItsModelIsAnother() throws IOException {
+    void shouldReloadARecipeWhenItsModelChanges() throws IOException {
         Path model = folder.resolve("own.bin");
         Files.copy(FastTextCases.file("parts.bin"), model);
         RecipeText text = new RecipeText(

@@ -120,14 +120,14 @@ class PrepareRunActorTest {
     /** A store that fails permanently after a number of operations, to simulate a killed process. */
     private static final class DyingStore implements UnitStore {
         private final UnitStore disk = new DurableStore();
-        private final AtomicInteger left;
+        private final AtomicInteger remainingOperations;
 
         DyingStore(int operations) {
-            left = new AtomicInteger(operations);
+            remainingOperations = new AtomicInteger(operations);
         }
 
         private void use() throws IOException {
-            if (left.decrementAndGet() < 0) {
+            if (remainingOperations.decrementAndGet() < 0) {
                 throw new IOException("the disk is gone");
             }
         }
@@ -139,9 +139,9 @@ class PrepareRunActorTest {
         }
 
         @Override
-        public void publish(Path aside, Path target) throws IOException {
+        public void publish(Path tempFile, Path target) throws IOException {
             use();
-            disk.publish(aside, target);
+            disk.publish(tempFile, target);
         }
 
         @Override
@@ -233,7 +233,7 @@ class PrepareRunActorTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 4, 8})
-    void shouldGiveTheSameBytesForAnyParallelismAndCut(int parallelism) throws Exception {
+    void shouldGiveTheSameBytesForAnyParallelismAndUnitSize(int parallelism) throws Exception {
         run(spec("one", 1, 1 << 20));
         run(spec("many", parallelism, 10 + 97L * parallelism));
 
@@ -241,7 +241,7 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldSayWhereAndWhyForEveryRecordThatIsNoDocument() throws Exception {
+    void shouldQuarantineBadRecordsWithLocationAndReason() throws Exception {
         run(spec("out", 4, 64));
 
         List<JsonNode> rejects = new ArrayList<>();
@@ -292,7 +292,7 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldNotDoAgainWhatIsDone() throws Exception {
+    void shouldSkipCompletedUnits() throws Exception {
         PrepareSpec spec = spec("out", 1, 2000);
         assertThatThrownBy(() -> run(spec, new DyingStore(30))).isInstanceOf(PrepareFailure.class);
         List<PrepareProgress> seen = new ArrayList<>();
@@ -362,7 +362,7 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldCountTheRecordsBeforeADuplicateThatAreNoDocuments() throws Exception {
+    void shouldCountRejectedRecordsInADuplicatesIndex() throws Exception {
         Path input = Files.writeString(
                 temp.resolve("gaps.jsonl"),
                 "{broken\n\n{\"text\": \"same\"}\n{\"text\": \"text of SORROW\"}\n{\"text\": null}\n"
@@ -382,7 +382,7 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldPutVeryLongDocumentsTogether() throws Exception {
+    void shouldPublishVeryLongDocuments() throws Exception {
         String line = "{\"text\": \"" + "x".repeat(21_000_000) + "\"}\n";
         Path input = Files.writeString(temp.resolve("long.jsonl"), line + line);
         OperatorRecipe exact = new OperatorRecipe("exact", List.of(new ExactDeduplicator(false, false)));
@@ -415,7 +415,7 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldTraceAllDocumentsWhereTheSampleIsLarger() throws Exception {
+    void shouldTraceAllDocumentsIfTheSampleIsLarger() throws Exception {
         run(withDuplicates("all", 1, 70));
         run(withDuplicates("sample", 2, 70).withTraceOf(1000));
         run(withDuplicates("few", 2, 70).withTraceOf(20));
@@ -460,10 +460,10 @@ class PrepareRunActorTest {
         return PrepareSpec.of(List.of(set), temp.resolve(out), 1).withUnitBytes(2000);
     }
 
-    private static List<String> said(PrepareSpec spec) throws Exception {
-        List<String> said = new CopyOnWriteArrayList<>();
-        CleaningEnd.of(PrepareRun.start(spec, KIT.system(), ProgressListener.of(said::add, ProgressListener.NONE)));
-        return said;
+    private static List<String> notices(PrepareSpec spec) throws Exception {
+        List<String> notices = new CopyOnWriteArrayList<>();
+        CleaningEnd.of(PrepareRun.start(spec, KIT.system(), ProgressListener.of(notices::add, ProgressListener.NONE)));
+        return notices;
     }
 
     @Test
@@ -477,9 +477,9 @@ class PrepareRunActorTest {
                         + "\"documents\":1,\"kept\":1,\"quarantined\":0,\"skipped\":{},\"leftOut\":{},\"operators\":[]}}\n");
         Files.writeString(units.resolve("unit-00000000.documents.jsonl"), "{\"text\": \"by the old rules\"}\n");
 
-        assertThat(said(spec)).singleElement().asString().contains("starts again", "changed rules");
+        assertThat(notices(spec)).singleElement().asString().contains("starts again", "changed rules");
 
-        assertThat(said(oneFile("fresh"))).isEmpty();
+        assertThat(notices(oneFile("fresh"))).isEmpty();
         assertThat(result("out")).isEqualTo(result("fresh"));
         assertThat(units).doesNotExist();
     }
@@ -490,8 +490,8 @@ class PrepareRunActorTest {
             assertThatThrownBy(() -> run(oneFile(out), new DyingStore(12))).isInstanceOf(PrepareFailure.class);
         }
 
-        assertThat(said(oneFile("same"))).isEmpty();
-        assertThat(said(oneFile("changed").withTrace(true)))
+        assertThat(notices(oneFile("same"))).isEmpty();
+        assertThat(notices(oneFile("changed").withTrace(true)))
                 .singleElement()
                 .asString()
                 .contains("starts again, because its inputs, recipe or options changed");
@@ -505,7 +505,7 @@ class PrepareRunActorTest {
         String earlier = Files.readString(report).replace(digest, releasedDigest(spec));
         Files.writeString(report, earlier);
 
-        assertThat(said(spec)).singleElement().asString().contains("finished result of an earlier release");
+        assertThat(notices(spec)).singleElement().asString().contains("finished result of an earlier release");
         assertThat(report).hasContent(earlier);
     }
 
@@ -537,7 +537,7 @@ class PrepareRunActorTest {
                 .as("the same model: nothing is done again")
                 .isPositive();
         // A different model with the same size and modification time.
-        exchange(model, "parts-11.bin");
+        replaceModel(model, "parts-11.bin");
         assertThatThrownBy(() -> run(withLanguages(input, "out"), new DyingStore(9)))
                 .isInstanceOf(PrepareFailure.class);
         run(withLanguages(input, "out"));
@@ -548,7 +548,7 @@ class PrepareRunActorTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldPublishNothingThatTwoModelsHaveJudged(boolean atTheEnd) throws Exception {
+    void shouldNotPublishIfAModelChangesDuringTheJob(boolean atTheEnd) throws Exception {
         Path input = Files.writeString(temp.resolve("texts.jsonl"), "{\"text\": \"some words\"}\n".repeat(200));
         Path model = temp.resolve("own.bin");
         Files.copy(FastTextCases.file("parts.bin"), model);
@@ -557,7 +557,7 @@ class PrepareRunActorTest {
         ProgressListener exchanging = progress -> {
             boolean now = atTheEnd ? progress.unitsDone() == progress.unitsTotal() : progress.unitsDone() == 1;
             if (now && changed.compareAndSet(false, true)) {
-                exchange(model, "parts-11.bin");
+                replaceModel(model, "parts-11.bin");
             }
         };
 
@@ -568,17 +568,17 @@ class PrepareRunActorTest {
         assertThat(temp.resolve("out/texts.jsonl")).doesNotExist();
         assertThat(temp.resolve("out/report.json")).doesNotExist();
 
-        exchange(model, "parts.bin");
+        replaceModel(model, "parts.bin");
         run(withLanguages(input, "out"));
         run(withLanguages(input, "fresh"));
         assertThat(result("out")).isEqualTo(result("fresh"));
     }
 
     /** Replaces the model file and preserves its modification time. */
-    private static void exchange(Path model, String with) {
+    private static void replaceModel(Path model, String replacement) {
         try {
             FileTime time = Files.getLastModifiedTime(model);
-            Files.copy(FastTextCases.file(with), model, StandardCopyOption.REPLACE_EXISTING);
+            Files.copy(FastTextCases.file(replacement), model, StandardCopyOption.REPLACE_EXISTING);
             Files.setLastModifiedTime(model, time);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -612,8 +612,8 @@ class PrepareRunActorTest {
             }
 
             @Override
-            public void publish(Path aside, Path target) throws IOException {
-                disk.publish(aside, target);
+            public void publish(Path tempFile, Path target) throws IOException {
+                disk.publish(tempFile, target);
             }
 
             @Override
@@ -629,7 +629,7 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldStopSoonAndGoOnLater() throws Exception {
+    void shouldStopPromptlyAndResume() throws Exception {
         run(spec("whole", 1, 50));
         AtomicInteger units = new AtomicInteger();
         PrepareRun[] run = new PrepareRun[1];
@@ -654,7 +654,7 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldGiveUpAFileAtItsFirstDefectAsTheOriginalDoes() throws Exception {
+    void shouldAbandonAFileAtItsFirstBadRecordLikeSteelLlm() throws Exception {
         PrepareReport report = run(spec("out", 3, 64).withRules(ReadingRules.COMPAT));
 
         assertThat(report.total().quarantined()).isEqualTo(2 + 1);
@@ -722,8 +722,8 @@ class PrepareRunActorTest {
             }
 
             @Override
-            public void publish(Path aside, Path target) throws IOException {
-                disk.publish(aside, target);
+            public void publish(Path tempFile, Path target) throws IOException {
+                disk.publish(tempFile, target);
             }
 
             @Override
@@ -747,7 +747,7 @@ class PrepareRunActorTest {
         ProgressListener limiting = progress -> {
             if (progress.finishing().is(ReasonCode.PREPARE_SEARCHING)) {
                 // enough for the quarantine, the trace, the page, the summary and one part
-                store.left.set(10);
+                store.remainingOperations.set(10);
             }
         };
         assertThatThrownBy(

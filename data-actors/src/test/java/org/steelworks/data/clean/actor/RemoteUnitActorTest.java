@@ -33,28 +33,28 @@ class RemoteUnitActorTest {
     }
 
     @BeforeEach
-    void give() {
+    void startUnit() {
         host = KIT.createTestProbe(UnitHost.Command.class);
         reports = KIT.createTestProbe(UnitReport.class);
-        UnitOrder asked = new UnitOrder(
+        UnitOrder unitOrder = new UnitOrder(
                 ATTEMPT,
                 "a",
                 "/out/.prepare-0",
                 new UnitOrder.Rules(new RecipeText("/r.yaml", ""), "0a", "texts", "text", ReadingRules.CORRECTED, 0, 9),
                 new UnitOrder.Piece(0, 0, 1, "a", "/in/a", 1, 2, RawFormat.JSONL, Container.LINES, Encoding.UTF_8),
                 null);
-        unit = KIT.spawn(RemoteUnit.create(host.getRef(), asked, reports.getRef()));
+        unit = KIT.spawn(RemoteUnit.create(host.getRef(), unitOrder, reports.getRef()));
         order = host.expectMessageClass(UnitHost.Do.class);
     }
 
     @Test
-    void shouldRepeatTheOrderUntilTheEndIsTold() {
+    void shouldResendTheOrderUntilAResultArrives() {
         host.expectNoMessage(Duration.ofMillis(50));
-        time.timePasses(RemoteUnit.REPEAT);
+        time.timePasses(RemoteUnit.RESEND_INTERVAL);
         host.expectMessage(order);
         order.replyTo().tell(new UnitReport.Read(ATTEMPT, 5));
         reports.expectMessage(new UnitReport.Read(ATTEMPT, 5));
-        time.timePasses(RemoteUnit.REPEAT);
+        time.timePasses(RemoteUnit.RESEND_INTERVAL);
         host.expectMessage(order);
 
         UnitReport done = new UnitReport.Done(ATTEMPT, UnitTally.NONE);
@@ -62,7 +62,7 @@ class RemoteUnitActorTest {
 
         reports.expectMessage(done);
         reports.expectTerminated(unit);
-        time.timePasses(RemoteUnit.REPEAT);
+        time.timePasses(RemoteUnit.RESEND_INTERVAL);
         host.expectNoMessage(Duration.ofMillis(50));
     }
 
@@ -75,7 +75,7 @@ class RemoteUnitActorTest {
     }
 
     @Test
-    void shouldPassOnWhatTheNodeRefuses() {
+    void shouldForwardARefusal() {
         UnitReport refused = new UnitReport.Returned(ATTEMPT, UnitReport.Why.UNFIT, "a file is missing");
         order.replyTo().tell(new UnitReport.Failed("another-1", "not mine"));
         order.replyTo().tell(refused);

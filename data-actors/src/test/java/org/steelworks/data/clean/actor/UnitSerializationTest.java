@@ -98,7 +98,7 @@ class UnitSerializationTest {
     }
 
     @Test
-    void shouldBringMessagesBack() {
+    void shouldRoundTripMessages() {
         messages().forEach(message -> kit.serializationTestKit().verifySerialization(message, true));
     }
 

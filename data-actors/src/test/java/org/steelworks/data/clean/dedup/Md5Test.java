@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 final class Md5Test {
     @Test
-    void shouldGiveTheBeginningOfThePlatformsDigest() throws Exception {
+    void shouldMatchThePrefixOfTheJdkDigest() throws Exception {
         Random random = new Random(5);
         byte[] bytes = new byte[400];
         random.nextBytes(bytes);

@@ -22,26 +22,26 @@ final class MinHashBandsTest {
     }
 
     @Test
-    void permutesAsTheOriginal() {
+    void shouldPermuteLikeDataJuicer() {
         MinHashBands bands = new MinHashBands(6, 1, 6);
         long[] hashes = Stream.of("a b c", "b c d", "c d e")
                 .map(shingle -> Digests.sha1().digest(shingle.getBytes(StandardCharsets.UTF_8)))
                 .mapToLong(digest -> Integer.toUnsignedLong(
                         Integer.reverseBytes(ByteBuffer.wrap(digest).getInt())))
                 .toArray();
-        long[] least = new long[6];
-        for (int i = 0; i < least.length; i++) {
-            least[i] = Long.MAX_VALUE;
+        long[] minHashes = new long[6];
+        for (int i = 0; i < minHashes.length; i++) {
+            minHashes[i] = Long.MAX_VALUE;
             for (long hash : hashes) {
-                least[i] = Math.min(least[i], bands.permuted(i, hash));
+                minHashes[i] = Math.min(minHashes[i], bands.permuted(i, hash));
             }
         }
 
-        assertThat(least).containsExactly(166243150L, 195862067L, 931037807L, 146456144L, 1173073632L, 557273401L);
+        assertThat(minHashes).containsExactly(166243150L, 195862067L, 931037807L, 146456144L, 1173073632L, 557273401L);
     }
 
     @Test
-    void refusesBandsThatAreNotThere() {
+    void shouldRejectInvalidBands() {
         assertThatThrownBy(() -> new MinHashBands(10, 4, 3)).hasMessageContaining("num_permutations 10");
         assertThatThrownBy(() -> MinHashBands.forThreshold(10, 1.5)).hasMessageContaining("jaccard_threshold 1.5");
     }

@@ -65,19 +65,19 @@ final class DuplicateGoldenTest {
         JsonNode file = JSON.readTree(
                 Files.readString(goldens.resolve("dj_unit_tests/test_document_simhash_deduplicator.json")));
         int passed = 0;
-        for (JsonNode given : file.get("cases")) {
-            JsonNode arguments = given.get("op_args");
+        for (JsonNode testCase : file.get("cases")) {
+            JsonNode arguments = testCase.get("op_args");
             String tokens = arguments.get("tokenization").asText();
             if (tokens.equals("unimplemented")) {
                 continue;
             }
             String ignored = arguments.get("ignore_pattern").asText().replace("regex:", "");
             List<String> documents = new ArrayList<>();
-            given.get("input").forEach(n -> documents.add(n.get("text").asText()));
+            testCase.get("input").forEach(n -> documents.add(n.get("text").asText()));
             List<String> expected = new ArrayList<>();
-            given.get("expected").forEach(n -> expected.add(n.get("text").asText()));
-            Path own = Files.createDirectory(folder.resolve("case-" + passed));
-            List<Boolean> keeps = Searches.kept(documents, List.of(simHash(tokens, true, ignored)), own, 1 << 10);
+            testCase.get("expected").forEach(n -> expected.add(n.get("text").asText()));
+            Path caseFolder = Files.createDirectory(folder.resolve("case-" + passed));
+            List<Boolean> keeps = Searches.kept(documents, List.of(simHash(tokens, true, ignored)), caseFolder, 1 << 10);
             List<String> kept = new ArrayList<>();
             for (int i = 0; i < documents.size(); i++) {
                 if (keeps.get(i)) {

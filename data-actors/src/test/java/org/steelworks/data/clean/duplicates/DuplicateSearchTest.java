@@ -35,7 +35,7 @@ final class DuplicateSearchTest {
     private Path folder;
 
     /** Parses a text of hexadecimal longs as its signature. */
-    private record Literal(int longs, Likeness likeness) implements Deduplicator {
+    private record Literal(int longs, Likeness similarity) implements Deduplicator {
         @Override
         public int signatureLongs(long first) {
             return longs;
@@ -56,7 +56,7 @@ final class DuplicateSearchTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void shouldFindNearHashesAsComparingAllDoes(long seed) throws Exception {
+    void shouldFindTheSameNearHashesAsBruteForce(long seed) throws Exception {
         Random random = new Random(seed);
         Likeness.Near near = new Likeness.Near(4 + random.nextInt(4), 1 + random.nextInt(3));
         List<Long> hashes = new ArrayList<>();
@@ -103,12 +103,12 @@ final class DuplicateSearchTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-    void shouldShowTheFirstDroppedOfEachPartBesideWhatStays(long seed) throws Exception {
+    void shouldReportTheFirstDuplicatePairsOfEachPart(long seed) throws Exception {
         Random random = new Random(seed);
-        Likeness likeness = seed % 3 == 0
+        Likeness similarity = seed % 3 == 0
                 ? new Likeness.Equal()
                 : seed % 3 == 1 ? new Likeness.Near(4, 2) : new Likeness.AnyPairEqual();
-        int longs = likeness instanceof Likeness.AnyPairEqual ? 4 : 1;
+        int longs = similarity instanceof Likeness.AnyPairEqual ? 4 : 1;
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < 120; i++) {
             StringBuilder text = new StringBuilder();
@@ -119,9 +119,9 @@ final class DuplicateSearchTest {
             }
             texts.add(i > 0 && random.nextInt(3) == 0 ? texts.get(random.nextInt(i)) : text.toString());
         }
-        Literal literal = new Literal(longs, likeness);
+        Literal literal = new Literal(longs, similarity);
         Path file = Searches.write(folder.resolve("a"), texts, List.of(literal));
-        int[] stays = firstAlike(texts, literal);
+        int[] representatives = representatives(texts, literal);
 
         long[] partEnds = {0, 25, 25, 90, 120};
         try (Duplicates duplicates =
@@ -129,13 +129,13 @@ final class DuplicateSearchTest {
             for (int part = 0; part < partEnds.length; part++) {
                 Map<Long, Long> expected = new TreeMap<>();
                 for (int i = part == 0 ? 0 : (int) partEnds[part - 1]; i < partEnds[part]; i++) {
-                    if (stays[i] != i && expected.size() < Duplicates.PAIRS) {
-                        expected.put((long) i, (long) stays[i]);
+                    if (representatives[i] != i && expected.size() < Duplicates.MAX_PAIRS) {
+                        expected.put((long) i, (long) representatives[i]);
                     }
                 }
                 assertThat(duplicates.pairs(1, part)).as("part %d", part).isEqualTo(expected);
             }
-            assertThat(duplicates.pairs(1, 3)).hasSize(Duplicates.PAIRS);
+            assertThat(duplicates.pairs(1, 3)).hasSize(Duplicates.MAX_PAIRS);
         }
         try (Signatures.Reader reader = new Signatures.Reader(file, List.of(literal))) {
             for (int i = 0; i < texts.size(); i++) {
@@ -146,7 +146,7 @@ final class DuplicateSearchTest {
     }
 
     /** Returns the first member of each document's connected component. */
-    private static int[] firstAlike(List<String> texts, Literal literal) {
+    private static int[] representatives(List<String> texts, Literal literal) {
         int[] first = new int[texts.size()];
         for (int i = 0; i < first.length; i++) {
             first[i] = i;
@@ -156,7 +156,7 @@ final class DuplicateSearchTest {
             for (int i = 0; i < first.length; i++) {
                 for (int j = 0; j < i; j++) {
                     if (first[i] != first[j]
-                            && alike(literal.signature(texts.get(i)), literal.signature(texts.get(j)), literal)) {
+                            && matches(literal.signature(texts.get(i)), literal.signature(texts.get(j)), literal)) {
                         first[i] = Math.min(first[i], first[j]);
                         first[j] = first[i];
                         changed = true;
@@ -167,11 +167,11 @@ final class DuplicateSearchTest {
         return first;
     }
 
-    private static boolean alike(long[] a, long[] b, Literal literal) {
-        if (literal.likeness() instanceof Likeness.Near near) {
+    private static boolean matches(long[] a, long[] b, Literal literal) {
+        if (literal.similarity() instanceof Likeness.Near near) {
             return Long.bitCount(a[0] ^ b[0]) <= near.distance();
         }
-        if (literal.likeness() instanceof Likeness.Equal) {
+        if (literal.similarity() instanceof Likeness.Equal) {
             return Arrays.equals(a, b);
         }
         return (a[0] == b[0] && a[1] == b[1]) || (a[2] == b[2] && a[3] == b[3]);
@@ -196,23 +196,23 @@ final class DuplicateSearchTest {
     }
 
     @Test
-    void shouldKeepPartsOfOneDocumentBesideEachOtherButNotTheirCopies() throws Exception {
+    void shouldKeepRelatedPartsButDropTheirCopies() throws Exception {
         List<Path> files = List.of(folder.resolve("signatures"));
         // two parts of a book, and a copy of it
-        for (Likeness likeness : List.of(new Likeness.Equal(), new Likeness.Near(4, 1))) {
+        for (Likeness similarity : List.of(new Likeness.Equal(), new Likeness.Near(4, 1))) {
             try (OutputStream out = Files.newOutputStream(files.get(0))) {
                 for (long part : new long[] {5, 5, 4, 5}) {
                     out.write(
-                            Signatures.record(0, List.of(new long[] {likeness instanceof Likeness.Equal ? 5 : part})));
+                            Signatures.record(0, List.of(new long[] {similarity instanceof Likeness.Equal ? 5 : part})));
                 }
             }
-            Path own =
-                    Files.createDirectories(folder.resolve(likeness.getClass().getSimpleName()));
+            Path caseFolder =
+                    Files.createDirectories(folder.resolve(similarity.getClass().getSimpleName()));
             try (Duplicates duplicates = Searches.run(
                     files,
                     new long[] {4},
-                    List.of(new Literal(1, likeness)),
-                    own,
+                    List.of(new Literal(1, similarity)),
+                    caseFolder,
                     100,
                     1,
                     (document, other) -> document < 2 && other < 2)) {

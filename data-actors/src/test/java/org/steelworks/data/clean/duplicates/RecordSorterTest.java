@@ -34,9 +34,9 @@ class RecordSorterTest {
         "50000, 3, 300",
         "300, 3, 1"
     })
-    void recordsComeInTheirOrder(int records, int longs, int memoryLongs) throws IOException {
+    void shouldSortRecords(int records, int longs, int memoryLongs) throws IOException {
         SplittableRandom random = new SplittableRandom(records);
-        sorts(longs, memoryLongs, records, i -> {
+        assertSorts(longs, memoryLongs, records, i -> {
             long[] record = random.longs(longs).toArray();
             record[0] = random.nextInt(-500, 500);
             return record;
@@ -57,10 +57,10 @@ class RecordSorterTest {
                 0x7FFL << 53,
                 0xFFFL << 52
             })
-    void maskedHashesComeInTheirOrder(long mask) throws IOException {
+    void shouldSortMaskedHashes(long mask) throws IOException {
         SplittableRandom random = new SplittableRandom(mask);
         for (int memoryLongs : new int[] {1000, 1 << 20}) {
-            sorts(2, memoryLongs, 5000, i -> new long[] {random.nextLong() & mask, i});
+            assertSorts(2, memoryLongs, 5000, i -> new long[] {random.nextLong() & mask, i});
         }
     }
 
@@ -68,15 +68,15 @@ class RecordSorterTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 500, 999})
     void oneRecordOutOfOrderIsPutInPlace(int at) throws IOException {
-        sorts(2, 1 << 20, 1000, i -> new long[] {7, i == at ? 0 : i + 1});
-        sorts(1, 1 << 20, 1000, i -> new long[] {i == at ? -1 : i + 1});
+        assertSorts(2, 1 << 20, 1000, i -> new long[] {7, i == at ? 0 : i + 1});
+        assertSorts(1, 1 << 20, 1000, i -> new long[] {i == at ? -1 : i + 1});
     }
 
-    private void sorts(int longs, int memoryLongs, int records, IntFunction<long[]> make) throws IOException {
+    private void assertSorts(int longs, int memoryLongs, int records, IntFunction<long[]> generator) throws IOException {
         List<long[]> expected = new ArrayList<>();
         try (RecordSorter sorter = new RecordSorter(folder, longs, memoryLongs)) {
             for (int i = 0; i < records; i++) {
-                long[] record = make.apply(i);
+                long[] record = generator.apply(i);
                 // some records twice
                 for (int copy = i % 10 == 0 ? 2 : 1; copy > 0; copy--) {
                     sorter.add(record);

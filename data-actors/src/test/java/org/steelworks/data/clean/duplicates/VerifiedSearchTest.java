@@ -197,8 +197,8 @@ final class VerifiedSearchTest {
         }
 
         @Override
-        public Likeness likeness() {
-            Likeness.Verified verified = (Likeness.Verified) JACCARD.likeness();
+        public Likeness similarity() {
+            Likeness.Verified verified = (Likeness.Verified) JACCARD.similarity();
             return new Likeness.Verified(verified.keys(), (a, b) -> {
                 comparisons.incrementAndGet();
                 return verified.check().test(a, b);

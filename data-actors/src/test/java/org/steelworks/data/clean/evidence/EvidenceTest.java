@@ -34,7 +34,7 @@ final class EvidenceTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void isTheSameHoweverTheDocumentsAreCut(long seed) throws Exception {
+    void shouldNotDependOnBatching(long seed) throws Exception {
         List<Document> documents = documents(seed);
         Evidence whole = Evidence.none(recipe).plus(of(documents), recipe);
 
@@ -71,7 +71,7 @@ final class EvidenceTest {
         assertThat(evidence.operators().get(1).high())
                 .extracting(Near::value)
                 .containsExactly(20.0, 16.0, 10.0, 21.0, 9.0, 2.0);
-        assertThat(evidence.moved(7).operators().get(0).examples().get(0).index())
+        assertThat(evidence.shifted(7).operators().get(0).examples().get(0).index())
                 .isEqualTo(7);
         // The second filter's histogram excludes documents that the first one dropped.
         assertThat(evidence.operators().get(2).bins().values().stream()

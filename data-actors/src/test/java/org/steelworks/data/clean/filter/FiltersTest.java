@@ -16,27 +16,27 @@ import org.steelworks.data.clean.Verdict;
 final class FiltersTest {
 
     @Test
-    void shouldKeepBothEndsOfTheRangeAndSayWhyNot() {
+    void shouldIncludeBothBoundsAndExplainDrops() {
         TextLengthFilter filter = new TextLengthFilter(3, 5);
 
-        assertThat(filter.judge("abc")).isEqualTo(new Verdict(true, "text_len", 3, ""));
-        assertThat(filter.judge("a😀b中")).isEqualTo(new Verdict(true, "text_len", 4, ""));
-        assertThat(filter.judge("abcde").keep()).isTrue();
-        assertThat(filter.judge("ab")).isEqualTo(new Verdict(false, "text_len", 2, "text_len 2 is below min_len 3"));
-        assertThat(filter.judge("abcdef"))
+        assertThat(filter.evaluate("abc")).isEqualTo(new Verdict(true, "text_len", 3, ""));
+        assertThat(filter.evaluate("a😀b中")).isEqualTo(new Verdict(true, "text_len", 4, ""));
+        assertThat(filter.evaluate("abcde").keep()).isTrue();
+        assertThat(filter.evaluate("ab")).isEqualTo(new Verdict(false, "text_len", 2, "text_len 2 is below min_len 3"));
+        assertThat(filter.evaluate("abcdef"))
                 .isEqualTo(new Verdict(false, "text_len", 6, "text_len 6 is above max_len 5"));
-        assertThat(filter.judge("").value()).isZero();
+        assertThat(filter.evaluate("").value()).isZero();
     }
 
     @Test
     void shouldComputeThePublishedRepetitionRatios() {
         CharacterRepetitionFilter filter = new CharacterRepetitionFilter(10, 0.0, 0.4);
 
-        assertThat(filter.judge("a a a a a a a a a a a a a"))
+        assertThat(filter.evaluate("a a a a a a a a a a a a a"))
                 .isEqualTo(new Verdict(false, "char_rep_ratio", 0.5, "char_rep_ratio 0.5 is above max_ratio 0.4"));
-        assertThat(filter.judge("abcdefghij".repeat(5)).value()).isEqualTo(0.3170731707317073);
-        assertThat(filter.judge("abcdefghi").value()).isZero();
-        assertThat(filter.judge("").keep()).isTrue();
+        assertThat(filter.evaluate("abcdefghij".repeat(5)).value()).isEqualTo(0.3170731707317073);
+        assertThat(filter.evaluate("abcdefghi").value()).isZero();
+        assertThat(filter.evaluate("").keep()).isTrue();
     }
 
     @ParameterizedTest
@@ -52,7 +52,7 @@ final class FiltersTest {
             for (int i = 0; i < length; i++) {
                 text.appendCodePoint(alphabet[random.nextInt(letters)]);
             }
-            assertThat(filter.judge(text.toString()).value())
+            assertThat(filter.evaluate(text.toString()).value())
                     .as("n %d, text %s", n, text)
                     .isEqualTo(ratioByStrings(text.toString(), n));
         }

@@ -24,16 +24,16 @@ final class ModelWordsTest {
         List<JsonNode> cases = cases(name);
 
         assertThat(cases).hasSizeGreaterThan(80);
-        for (JsonNode given : cases) {
-            String text = given.get("text").asText();
-            int words = given.get("words").asInt();
+        for (JsonNode testCase : cases) {
+            String text = testCase.get("text").asText();
+            int words = testCase.get("words").asInt();
             assertThat(count.measure(text)).as(text).isEqualTo(words);
-            assertThat(count.judge(text).keep()).isEqualTo(words >= 10 && words <= 30);
+            assertThat(count.evaluate(text).keep()).isEqualTo(words >= 10 && words <= 30);
             for (int n = 1; n <= 3; n++) {
                 assertThat(new WordRepetitionFilter(pieces::each, n, 0, 1).measure(text))
                         .as("%d-grams of %s", n, text)
                         .isEqualTo(
-                                given.get("repetition").get(Integer.toString(n)).asDouble());
+                                testCase.get("repetition").get(Integer.toString(n)).asDouble());
             }
         }
     }
@@ -42,9 +42,9 @@ final class ModelWordsTest {
         List<JsonNode> cases = new ArrayList<>();
         try (InputStream in = ModelWordsTest.class.getResourceAsStream("/clean/word-model-cases.jsonl")) {
             for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).split("\n")) {
-                JsonNode given = new ObjectMapper().readTree(line);
-                if (given.get("model").asText().equals(model)) {
-                    cases.add(given);
+                JsonNode testCase = new ObjectMapper().readTree(line);
+                if (testCase.get("model").asText().equals(model)) {
+                    cases.add(testCase);
                 }
             }
         }

@@ -26,17 +26,17 @@ final class PerplexityFilterTest {
         "Infinity, Infinity"
     })
     void shouldRoundTheExactValue(double value, double rounded) {
-        assertThat(new PerplexityFilter(text -> value, 0, 1500).judge("x").value())
+        assertThat(new PerplexityFilter(text -> value, 0, 1500).evaluate("x").value())
                 .isEqualTo(rounded);
     }
 
     @Test
-    void shouldCompareTheRoundedValueAndSayWhyNot() {
-        assertThat(new PerplexityFilter(text -> 1500.04, 0, 1500).judge("x"))
+    void shouldCompareTheRoundedValueAndExplainDrops() {
+        assertThat(new PerplexityFilter(text -> 1500.04, 0, 1500).evaluate("x"))
                 .isEqualTo(new Verdict(true, "perplexity", 1500, ""));
-        assertThat(new PerplexityFilter(text -> 1500.06, 0, 1500).judge("x"))
+        assertThat(new PerplexityFilter(text -> 1500.06, 0, 1500).evaluate("x"))
                 .isEqualTo(new Verdict(false, "perplexity", 1500.1, "perplexity 1500.1 is above max_ppl 1500"));
-        assertThat(new PerplexityFilter(text -> 9.94, 10, 1500).judge("x"))
+        assertThat(new PerplexityFilter(text -> 9.94, 10, 1500).evaluate("x"))
                 .isEqualTo(new Verdict(false, "perplexity", 9.9, "perplexity 9.9 is below min_ppl 10"));
     }
 }

@@ -16,13 +16,13 @@ import org.steelworks.text.piece.SentencePieces;
 final class TextPerplexityTest {
 
     @Test
-    void shouldGiveTheOriginalsPerplexities() throws IOException {
+    void shouldMatchTheReferencePerplexities() throws IOException {
         PerplexityFilter filter = filter("order4.arpa");
-        for (JsonNode given : PerplexityCases.of("perplexity")) {
-            String text = given.get(0).asText();
-            assertThat(filter.judge(text).value())
+        for (JsonNode testCase : PerplexityCases.of("perplexity")) {
+            String text = testCase.get(0).asText();
+            assertThat(filter.evaluate(text).value())
                     .as("perplexity of \"%s\"", text)
-                    .isEqualTo(given.get(1).asDouble());
+                    .isEqualTo(testCase.get(1).asDouble());
         }
     }
 
@@ -30,7 +30,7 @@ final class TextPerplexityTest {
     void shouldBeLinearInHostileTexts() throws IOException {
         PerplexityFilter filter = filter("order4.trie-array.bin");
         for (String fragment : new String[] {"\u0085", "\u2028a", "steel 钢铁", " ", "\u0000x", "\uD800"}) {
-            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> filter.judge(fragment.repeat(200_000)), fragment);
+            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> filter.evaluate(fragment.repeat(200_000)), fragment);
         }
     }
 

@@ -28,7 +28,7 @@ final class WordsTest {
                 text.append(PARTS[random.nextInt(PARTS.length)]);
             }
             List<Integer> expected = numbered(text.toString());
-            assertThat(Words.numbered(text.toString()))
+            assertThat(Words.wordIds(text.toString()))
                     .as("seed %d round %d: %s", seed, round, text)
                     .containsExactly(
                             expected.stream().mapToInt(Integer::intValue).toArray());

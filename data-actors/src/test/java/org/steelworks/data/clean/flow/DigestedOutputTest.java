@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class DigestedOutputTest {
     @Test
-    void shouldDigestWhatItWritesHoweverItIsCut() throws IOException, NoSuchAlgorithmException {
+    void shouldDigestWritesOfAnySize() throws IOException, NoSuchAlgorithmException {
         SplittableRandom random = new SplittableRandom(5);
         byte[] bytes = new byte[3_000_000];
         random.nextBytes(bytes);
@@ -37,7 +37,7 @@ class DigestedOutputTest {
     }
 
     @Test
-    void shouldDigestNothing() throws IOException {
+    void shouldDigestEmptyOutput() throws IOException {
         DigestedOutput out = new DigestedOutput(OutputStream.nullOutputStream());
         out.close();
         out.close();

@@ -30,7 +30,7 @@ class ReportPageTest {
     }
 
     @Test
-    void shouldDrawABoundBetweenWhatIsKeptAndWhatIsNot() {
+    void shouldDrawTheFilterBound() {
         Html page = new Html();
         StatisticRange range = new StatisticRange("text_len", "min_len", 10, "max_len", 1e18);
 
@@ -43,7 +43,7 @@ class ReportPageTest {
     }
 
     @Test
-    void shouldKeepTextFromFilesText() {
+    void shouldEscapeInputText() {
         PrepareReport.Cause cause =
                 new PrepareReport.Cause("key \"<x>\" is missing", 2, 7, "a&b.jsonl", "<script>alert(1)</script>");
         UnitTally total = new UnitTally(2, 2, 0, 0, 0, 2, Map.of(), Map.of("input", 2L), List.of());

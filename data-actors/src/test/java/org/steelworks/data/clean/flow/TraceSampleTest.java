@@ -12,26 +12,26 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class TraceSampleTest {
     @ParameterizedTest
     @CsvSource({"1, 1", "2, 1", "3, 7", "4, 50", "5, 999", "6, 1000", "7, 2000"})
-    void shouldTakeTheLeastOfAllInWhateverOrder(long seed, int documents) {
+    void shouldKeepTheSmallestHashesInAnyOrder(long seed, int documents) {
         Random random = new Random(seed);
         TraceSample sample = new TraceSample(documents);
-        TreeSet<Long> least = new TreeSet<>();
+        TreeSet<Long> smallest = new TreeSet<>();
         List<Long> taken = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
             long hash = random.nextLong();
-            boolean may = sample.mayTake(hash);
-            boolean takes = sample.take(hash);
-            least.add(hash);
-            if (least.size() > documents) {
-                least.pollLast();
+            boolean candidate = sample.isCandidate(hash);
+            boolean accepted = sample.offer(hash);
+            smallest.add(hash);
+            if (smallest.size() > documents) {
+                smallest.pollLast();
             }
-            assertThat(takes).isEqualTo(least.contains(hash));
+            assertThat(accepted).isEqualTo(smallest.contains(hash));
             // The early check must not reject a hash that belongs in the sample.
-            assertThat(may).isEqualTo(takes);
-            if (takes) {
+            assertThat(candidate).isEqualTo(accepted);
+            if (accepted) {
                 taken.add(hash);
             }
         }
-        assertThat(taken.stream().filter(sample::mayTake)).containsExactlyInAnyOrderElementsOf(least);
+        assertThat(taken.stream().filter(sample::isCandidate)).containsExactlyInAnyOrderElementsOf(smallest);
     }
 }

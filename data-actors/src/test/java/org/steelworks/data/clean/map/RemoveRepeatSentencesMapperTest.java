@@ -27,9 +27,9 @@ final class RemoveRepeatSentencesMapperTest {
         "5, false, true, 0",
         "6, true, false, 0"
     })
-    void shouldDropWhatASetOfStringsHasSeen(long seed, boolean lowercase, boolean ignoreSpecial, long shortest) {
+    void shouldMatchASetBasedReference(long seed, boolean lowercase, boolean ignoreSpecial, long minLength) {
         Random random = new Random(seed);
-        RemoveRepeatSentencesMapper mapper = new RemoveRepeatSentencesMapper(lowercase, ignoreSpecial, shortest);
+        RemoveRepeatSentencesMapper mapper = new RemoveRepeatSentencesMapper(lowercase, ignoreSpecial, minLength);
         for (int round = 0; round < 3000; round++) {
             StringBuilder text = new StringBuilder();
             for (int i = random.nextInt(30); i > 0; i--) {
@@ -37,11 +37,11 @@ final class RemoveRepeatSentencesMapperTest {
             }
             assertThat(mapper.map(text.toString()))
                     .as("seed %d round %d", seed, round)
-                    .isEqualTo(expected(text.toString(), lowercase, ignoreSpecial, shortest));
+                    .isEqualTo(expected(text.toString(), lowercase, ignoreSpecial, minLength));
         }
     }
 
-    private static String expected(String text, boolean lowercase, boolean ignoreSpecial, long shortest) {
+    private static String expected(String text, boolean lowercase, boolean ignoreSpecial, long minLength) {
         Set<String> seen = new HashSet<>();
         List<String> lines = new ArrayList<>();
         for (String line : text.split("\n", -1)) {
@@ -52,7 +52,7 @@ final class RemoveRepeatSentencesMapperTest {
                     String key = PythonText.strip(sentence);
                     key = lowercase ? PythonText.lower(key) : key;
                     key = ignoreSpecial ? key.replaceAll("[^a-zA-Z0-9\u4E00-\u9FA5\n\t ]", "") : key;
-                    if (key.codePointCount(0, key.length()) < shortest || seen.add(key)) {
+                    if (key.codePointCount(0, key.length()) < minLength || seen.add(key)) {
                         kept.append(sentence);
                     }
                 });

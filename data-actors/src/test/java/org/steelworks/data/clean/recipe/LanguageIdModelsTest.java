@@ -31,12 +31,12 @@ final class LanguageIdModelsTest {
         List<FastTextCases.Case> cases = FastTextCases.of("filter");
 
         assertThat(cases).hasSize(50);
-        for (FastTextCases.Case given : cases) {
-            Verdict verdict = filter.judge(given.text());
-            assertThat(verdict.labels()).as(given.text()).containsExactly(entry("lang", given.label()));
+        for (FastTextCases.Case testCase : cases) {
+            Verdict verdict = filter.evaluate(testCase.text());
+            assertThat(verdict.labels()).as(testCase.text()).containsExactly(entry("lang", testCase.label()));
             assertThat(verdict.statistic()).isEqualTo("lang_score");
-            assertThat(verdict.value()).as(given.text()).isCloseTo(given.score(), within(1e-6));
-            assertThat(verdict.keep()).isEqualTo(given.score() >= 0.6);
+            assertThat(verdict.value()).as(testCase.text()).isCloseTo(testCase.score(), within(1e-6));
+            assertThat(verdict.keep()).isEqualTo(testCase.score() >= 0.6);
         }
     }
 
@@ -47,13 +47,13 @@ final class LanguageIdModelsTest {
         Filter one = filter("{lang: en, min_score: 0.0}");
         Filter two = filter("{lang: [en, \u4E2D\u6587], min_score: 0.0}");
 
-        for (FastTextCases.Case given : FastTextCases.of("filter")) {
-            assertThat(all.judge(given.text()).keep()).isTrue();
-            assertThat(one.judge(given.text()).keep()).isEqualTo(given.label().equals("en"));
-            assertThat(two.judge(given.text()).keep())
-                    .isEqualTo(List.of("en", "\u4E2D\u6587").contains(given.label()));
+        for (FastTextCases.Case testCase : FastTextCases.of("filter")) {
+            assertThat(all.evaluate(testCase.text()).keep()).isTrue();
+            assertThat(one.evaluate(testCase.text()).keep()).isEqualTo(testCase.label().equals("en"));
+            assertThat(two.evaluate(testCase.text()).keep())
+                    .isEqualTo(List.of("en", "\u4E2D\u6587").contains(testCase.label()));
         }
-        assertThat(two.judge(text("ru")).reason()).isEqualTo("lang ru is not en or \u4E2D\u6587");
+        assertThat(two.evaluate(text("ru")).reason()).isEqualTo("lang ru is not en or \u4E2D\u6587");
     }
 
     @Test
@@ -69,10 +69,10 @@ final class LanguageIdModelsTest {
     }
 
     @Test
-    void shouldDropWhatTheModelFindsNothingIn() throws IOException {
+    void shouldDropATextWithoutAPrediction() throws IOException {
         copy("one-line.bin", "models/lid.176.bin");
 
-        assertThat(filter("{}").judge(""))
+        assertThat(filter("{}").evaluate(""))
                 .satisfies(verdict -> assertThat(verdict.keep()).isFalse())
                 .satisfies(verdict -> assertThat(verdict.labels()).containsExactly(entry("lang", "")));
     }
@@ -121,7 +121,7 @@ final class LanguageIdModelsTest {
     /** Returns a text that the model classifies as this language. */
     private static String text(String language) {
         return FastTextCases.of("filter").stream()
-                .filter(given -> language.equals(given.label()))
+                .filter(testCase -> language.equals(testCase.label()))
                 .findFirst()
                 .orElseThrow()
                 .text();

@@ -18,7 +18,7 @@ final class OperatorRecipeReaderTest {
     private final OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());
 
     @Test
-    void shouldReadOperatorsInOrderAndSettingsAside() {
+    void shouldReadOperatorsInOrderAndListUnusedKeys() {
         String yaml =
                 """
                 # as published
@@ -50,14 +50,14 @@ final class OperatorRecipeReaderTest {
                 .containsExactly(
                         "clean_email_mapper", "text_length_filter", "clean_links_mapper", "text_length_filter");
         assertThat(((Filter) read.recipe().operators().get(1))
-                        .judge("x".repeat(21))
+                        .evaluate("x".repeat(21))
                         .keep())
                 .isFalse();
         assertThat(((Filter) read.recipe().operators().get(1))
-                        .judge("x".repeat(9))
+                        .evaluate("x".repeat(9))
                         .keep())
                 .isFalse();
-        assertThat(((Filter) read.recipe().operators().get(3)).judge("xx").keep())
+        assertThat(((Filter) read.recipe().operators().get(3)).evaluate("xx").keep())
                 .isTrue();
         assertThat(read.unusedKeys())
                 .containsExactly(
@@ -187,7 +187,7 @@ final class OperatorRecipeReaderTest {
     }
 
     @Test
-    void shouldRefuseOperatorsBehindADeduplicator() {
+    void shouldRejectOperatorsAfterADeduplicator() {
         OperatorRecipeException refused = catchThrowableOfType(
                 OperatorRecipeException.class,
                 () -> reader.read(
@@ -202,7 +202,7 @@ final class OperatorRecipeReaderTest {
     }
 
     private static boolean judge(OperatorRecipe recipe, int operator, String text) {
-        return ((Filter) recipe.operators().get(operator)).judge(text).keep();
+        return ((Filter) recipe.operators().get(operator)).evaluate(text).keep();
     }
 
     @Test
@@ -218,7 +218,7 @@ final class OperatorRecipeReaderTest {
         OperatorRegistry registry = OperatorRegistry.standard();
 
         assertThat(registry.find("character_repetition_filter").orElseThrow().parameters())
-                .extracting(OperatorParameter::name, OperatorParameter::fallback)
+                .extracting(OperatorParameter::name, OperatorParameter::defaultValue)
                 .containsExactly(
                         tuple("rep_len", 10L),
                         tuple("min_ratio", 0.0),

@@ -25,18 +25,18 @@ final class PerplexityModelsTest {
 
         Filter filter = read("{sp_model: pieces/own.model, kenlm_model: own.bin, max_ppl: 100.5}");
 
-        assertThat(filter.judge("steel").statistic()).isEqualTo("perplexity");
-        assertThat(filter.judge("").value()).isZero();
+        assertThat(filter.evaluate("steel").statistic()).isEqualTo("perplexity");
+        assertThat(filter.evaluate("").value()).isZero();
     }
 
     @Test
     void shouldFindModelsByLanguageBesideTheRecipe() throws IOException {
         copy("unigram.model", "models/zh.sp.model");
         copy("order4.arpa", "models/zh.arpa");
-        double slow = read("{lang: zh}").judge("钢铁很热").value();
+        double slow = read("{lang: zh}").evaluate("钢铁很热").value();
         copy("order4.probing.bin", "models/zh.arpa.bin");
 
-        assertThat(read("{lang: zh}").judge("钢铁很热").value()).isEqualTo(slow).isPositive();
+        assertThat(read("{lang: zh}").evaluate("钢铁很热").value()).isEqualTo(slow).isPositive();
     }
 
     @Test
@@ -55,7 +55,7 @@ final class PerplexityModelsTest {
     }
 
     @Test
-    void shouldNameAFileThatIsNoModel() throws IOException {
+    void shouldNameAnInvalidModelFile() throws IOException {
         copy("order4.arpa", "a");
         copy("unigram.model", "b");
 

@@ -35,16 +35,16 @@ class ReadModelTest {
     }
 
     @Test
-    void shouldNotTakeAnotherTimeOrACopyForAChange() throws IOException {
+    void shouldIgnoreATouchOrAnIdenticalCopy() throws IOException {
         ReadModel model = read();
 
-        assertThat(model.change()).isEmpty();
+        assertThat(model.detectChange()).isEmpty();
         Files.setLastModifiedTime(path, FileTime.fromMillis(2_000_000));
-        assertThat(model.change()).isEmpty();
+        assertThat(model.detectChange()).isEmpty();
         Files.delete(path);
         write("model.bin", "weights");
-        assertThat(model.change()).isEmpty();
-        assertThat(model.changeOfContent()).isEmpty();
+        assertThat(model.detectChange()).isEmpty();
+        assertThat(model.detectContentChange()).isEmpty();
     }
 
     @Test
@@ -54,16 +54,16 @@ class ReadModelTest {
         // File timestamps are coarse, so the first write may go undetected.
         Awaitility.await().until(() -> {
             write("model.bin", "WEIGHTS");
-            return model.change().isPresent();
+            return model.detectChange().isPresent();
         });
-        assertThat(model.change().orElseThrow())
+        assertThat(model.detectChange().orElseThrow())
                 .contains(path.toString(), "was changed during the job", "its content differs", "restore it");
-        assertThat(model.changeOfContent()).isEqualTo(model.change());
+        assertThat(model.detectContentChange()).isEqualTo(model.detectChange());
         write("model.bin", "weights");
-        assertThat(model.change()).isEmpty();
+        assertThat(model.detectChange()).isEmpty();
         Files.delete(path);
-        assertThat(model.change().orElseThrow()).contains(path.toString(), "it is missing");
-        assertThat(model.changeOfContent()).isEqualTo(model.change());
+        assertThat(model.detectChange().orElseThrow()).contains(path.toString(), "it is missing");
+        assertThat(model.detectContentChange()).isEqualTo(model.detectChange());
     }
 
     @Test

@@ -16,7 +16,7 @@ import org.steelworks.core.testkit.WrongInputs;
 @ExtendWith(SeedExtension.class)
 class WrongOperatorRecipeTest implements Fuzzed {
     /** Enough for the 2,000 operators that fit in a recipe of 64 KiB. */
-    private static final long MOST_MEMORY = 1L << 30;
+    private static final long MAX_MEMORY = 1L << 30;
 
     private static final String RECIPE =
             """
@@ -45,7 +45,7 @@ class WrongOperatorRecipeTest implements Fuzzed {
 
     @Test
     void shouldReadOrRefuseAnyText(@TempDir Path folder, Random random) throws Exception {
-        readers(folder).get(0).give(3_000, random);
+        readers(folder).get(0).run(3_000, random);
     }
 
     @Override
@@ -54,7 +54,7 @@ class WrongOperatorRecipeTest implements Fuzzed {
         return List.of(new WrongInputs(
                 List.of(RECIPE.getBytes(UTF_8)),
                 OperatorRecipeException.class,
-                MOST_MEMORY,
+                MAX_MEMORY,
                 input -> reader.read("recipe.yaml", new String(input, UTF_8))));
     }
 }

@@ -12,7 +12,7 @@ class DrawTest {
     }
 
     @Test
-    void shouldDrawTheOriginalsShareOfEnglish() {
+    void shouldSampleSteelLlmsShareOfEnglish() {
         assertThat(parts(Draw.ENGLISH_SHARE, 66_383).get(0).examples()).hasSize(13_667);
         assertThat(parts(Draw.ENGLISH_SHARE, 1_001_551).get(0).examples()).hasSize(206_201);
         assertThat(parts(Draw.ENGLISH_SHARE, 2_335_220).get(0).examples()).hasSize(480_780);

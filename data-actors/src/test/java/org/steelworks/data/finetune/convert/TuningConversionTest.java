@@ -81,7 +81,7 @@ class TuningConversionTest {
     }
 
     @Test
-    void examsAreAnsweredWithReasonsWhereThereAreAny() throws IOException {
+    void shouldIncludeExamExplanationsIfPresent() throws IOException {
         write(
                 "part-003756-a894b46e.jsonl",
                 exam("水的沸点？", "A", "标准大气压下是一百度。故选：A。\\n故选A"),
@@ -158,7 +158,7 @@ class TuningConversionTest {
     }
 
     @Test
-    void openHermesKeepsConversationsAlone() throws IOException {
+    void shouldKeepOnlyTheConversationsOfOpenHermes() throws IOException {
         List<String> items = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             items.add("{\"source\":\"s\",\"conversations\":[{\"from\":\"system\",\"value\":\"s\",\"weight\":null},"
@@ -176,7 +176,7 @@ class TuningConversionTest {
     }
 
     @Test
-    void webInstructIsWrittenWholeByTheOriginal() throws IOException {
+    void shouldWriteAllOfWebInstructInCompatMode() throws IOException {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             lines.add("{\"orig_question\":\"o\",\"question\":\"q" + i + "\",\"answer\":\"a\"}");
@@ -197,7 +197,7 @@ class TuningConversionTest {
     }
 
     @Test
-    void openBookQaIsReadInTheOriginalsOrder() throws IOException {
+    void shouldReadOpenBookQaInSteelLlmsOrder() throws IOException {
         for (String split : List.of("train", "test", "validation")) {
             for (String part : List.of("main", "additional")) {
                 Path file = folder.resolve("in/" + part + "/" + split + "-00000-of-00001.parquet");
@@ -225,7 +225,7 @@ class TuningConversionTest {
     }
 
     @Test
-    void arcRowsWithNumbersAreWrittenTwiceByTheOriginalAlone() throws IOException {
+    void shouldRepeatThePreviousArcRowOnlyInCompatMode() throws IOException {
         write("ARC-Easy/ARC-Easy-Train.jsonl", arc("easy", "B", "ABCD"));
         write(
                 "ARC-Challenge/ARC-Challenge-Train.jsonl",
@@ -418,7 +418,7 @@ class TuningConversionTest {
     }
 
     @Test
-    void neverReplacesWhatItReads() throws IOException {
+    void shouldNotOverwriteAnInput() throws IOException {
         String line = "{\"question\":\"Q\",\"solution\":\"S **Final Answer**\",\"answer\":4}";
         write("../out/limo.jsonl", line);
 

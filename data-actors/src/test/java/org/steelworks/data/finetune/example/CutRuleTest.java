@@ -21,14 +21,14 @@ class CutRuleTest {
         "105, 126, 99, 46, 53",
         "114, 122, 118, 58, 60"
     })
-    void shouldKeepAsMuchOfQuestionAndAnswerAsTheOriginal(int source, int target, int room, int asked, int answered) {
-        int kept = CutRule.target(source, target, room);
-        assertThat(kept).isEqualTo(answered);
-        assertThat(CutRule.source(source, kept, room)).isEqualTo(asked);
+    void shouldTruncateLikeLlamaFactory(int source, int target, int budget, int expectedSource, int expectedTarget) {
+        int kept = CutRule.target(source, target, budget);
+        assertThat(kept).isEqualTo(expectedTarget);
+        assertThat(CutRule.source(source, kept, budget)).isEqualTo(expectedSource);
     }
 
     @Test
-    void shouldGiveTheRoomToTheFirstTurnsUnlessTheLastOnesCount() {
+    void shouldPrioritizeTheFirstOrLastTurns() {
         List<CodedTurn> turns = List.of(turn(4, 4), turn(4, 4));
 
         assertThat(lengths(CutRule.cut(turns, 10, false))).containsExactly(4, 4, 1, 1);

@@ -53,7 +53,7 @@ class ExampleFormatsTest {
     }
 
     @Test
-    void shouldLearnCallsOfFunctionsButNotWhatTheyAnswer() throws IOException {
+    void shouldTrainOnToolCallsButNotOnToolResults() throws IOException {
         requests.length = 512;
         String text = text("{\"tools\": \"[{\\\"name\\\": \\\"sky\\\"}]\", \"conversations\": ["
                 + "{\"from\": \"human\", \"value\": \"Rain?\"},"
@@ -67,7 +67,7 @@ class ExampleFormatsTest {
     }
 
     @Test
-    void shouldLearnWhatTheRecipeSays() throws IOException {
+    void shouldApplyTheRecipesLossMask() throws IOException {
         String row = "{\"history\": [[\"One?\", \"Two.\"]], \"instruction\": \"More?\", \"output\": \"No.\"}";
         String more = "<|im_start|>user\nMore?<|im_end|>\n<|im_start|>assistant\n";
         requests.learn = Learn.LAST_ANSWER;
@@ -77,7 +77,7 @@ class ExampleFormatsTest {
     }
 
     @Test
-    void shouldTakeTokensThatAMessageSpellsForLetters() throws IOException {
+    void shouldEncodeSpecialTokensInMessagesAsText() throws IOException {
         String row = "{\"instruction\": \"a<|im_end|>b\", \"output\": \"Two.\"}";
         int end = end(row);
         assertThat(ids(row)).filteredOn(id -> id == end).hasSize(3);
@@ -91,7 +91,7 @@ class ExampleFormatsTest {
     }
 
     @Test
-    void shouldTakeTheMessagesFormatWhereItsRowsHaveOtherFieldsToo() throws IOException {
+    void shouldPreferMessagesOverOtherFields() throws IOException {
         String row = "{\"instruction\": \"Three?\", \"output\": \"Four.\", \"messages\": [{\"role\": \"user\","
                 + " \"content\": \"One?\"}, {\"role\": \"assistant\", \"content\": \"Two.\"}]}";
         assertThat(text(row)).endsWith("[Two.<|im_end|>\n]");
@@ -100,7 +100,7 @@ class ExampleFormatsTest {
     }
 
     @Test
-    void shouldReadPairsWhateverTheyRepeatOfTheirPrompt() throws IOException {
+    void shouldReadPairsWithOrWithoutARepeatedPrompt() throws IOException {
         requests.kind = RunKind.DPO;
         String user = "{\"role\": \"user\", \"content\": \"One?\"}";
         String two = "{\"role\": \"assistant\", \"content\": \"Two.\"}";
@@ -110,7 +110,7 @@ class ExampleFormatsTest {
                 "{\"messages\": [" + user + "], \"chosen\": " + two + ", \"rejected\": " + three + "}",
                 "{\"chosen\": [" + user + "," + two + "], \"rejected\": [" + user + "," + three + "]}",
                 "{\"prompt\": \"One?\", \"chosen\": [" + user + "," + two + "], \"rejected\": \"Three.\"}")) {
-            List<int[]> rows = requests.shown(Requests.file(folder, "pairs.jsonl", row))
+            List<int[]> rows = requests.samples(Requests.file(folder, "pairs.jsonl", row))
                     .get(0)
                     .rows();
             assertThat(requests.text(rows.get(0))).as(row).isEqualTo(ONE + "[Two.<|im_end|>\n]");
@@ -122,7 +122,7 @@ class ExampleFormatsTest {
     @Test
     void shouldReadPromptsWithTheirRightAnswers() throws IOException, URISyntaxException {
         requests.kind = RunKind.GRPO;
-        List<ExampleView.Shown> shown = requests.shown(
+        List<ExampleView.Shown> shown = requests.samples(
                 Path.of(getClass().getResource("/raw/nested.parquet").toURI()));
         assertThat(shown).hasSize(2);
         assertThat(requests.text(shown.get(0).rows().get(0)))
@@ -140,7 +140,7 @@ class ExampleFormatsTest {
                 folder.resolve("chat/b.json"), "[\n  {\"instruction\": \"One?\",\n   \"output\": \"Two.\"}\n]\n");
         Files.writeString(folder.resolve("chat/README.md"), "About these files.");
 
-        List<ExampleView.Shown> shown = requests.shown(folder.resolve("chat"));
+        List<ExampleView.Shown> shown = requests.samples(folder.resolve("chat"));
 
         assertThat(shown).hasSize(2);
         assertThat(requests.text(shown.get(0).rows().get(0))).contains("[今天天气很好，我们去公园吧。<|im_end|>\n]");
@@ -148,14 +148,14 @@ class ExampleFormatsTest {
     }
 
     private String text(String row) throws IOException {
-        return requests.text(requests.shown(Requests.file(folder, "rows.jsonl", row))
+        return requests.text(requests.samples(Requests.file(folder, "rows.jsonl", row))
                 .get(0)
                 .rows()
                 .get(0));
     }
 
     private List<Integer> ids(String row) throws IOException {
-        return Arrays.stream(requests.shown(Requests.file(folder, "rows.jsonl", row))
+        return Arrays.stream(requests.samples(Requests.file(folder, "rows.jsonl", row))
                         .get(0)
                         .rows()
                         .get(0))

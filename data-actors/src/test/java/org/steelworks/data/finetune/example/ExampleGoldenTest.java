@@ -42,14 +42,14 @@ class ExampleGoldenTest {
         requests.tokenizer = Goldens.path("tokenizer");
         requests.template = template;
 
-        List<ExampleView.Shown> shown = requests.shown(Requests.file(folder, "chat.jsonl", lines));
+        List<ExampleView.Shown> shown = requests.samples(Requests.file(folder, "chat.jsonl", lines));
 
         assertThat(shown).hasSameSizeAs(lines);
         for (int i = 0; i < lines.length; i++) {
             int[] row = shown.get(i).rows().get(0);
             assertThat(Arrays.stream(row).map(MarkedToken::id))
                     .containsExactly(box(Goldens.ints(conversations.get(i).path("qwen_ids"))));
-            assertThat(Arrays.stream(row).map(token -> MarkedToken.isLearnt(token) ? MarkedToken.id(token) : -100))
+            assertThat(Arrays.stream(row).map(token -> MarkedToken.isTarget(token) ? MarkedToken.id(token) : -100))
                     .containsExactly(box(Goldens.ints(conversations.get(i).path(labels))));
         }
     }

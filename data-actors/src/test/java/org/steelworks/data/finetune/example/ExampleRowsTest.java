@@ -55,7 +55,7 @@ class ExampleRowsTest {
                 "[1, 2] | the record is an array, expected a JSON object",
                 "{'instruction': 'One? | the record is not one JSON object at column 22: Unexpected end-of-input"
             })
-    void shouldSetAsideWhatIsNoExampleAndSayWhy(String row, String problem) throws IOException {
+    void shouldQuarantineInvalidRowsWithAReason(String row, String problem) throws IOException {
         requests.maxBad = 0.5;
         Path file = Requests.file(folder, "chat.jsonl", GOOD, row.replace('\'', '"'));
 
@@ -70,7 +70,7 @@ class ExampleRowsTest {
     }
 
     @Test
-    void shouldRefuseFilesOfWhichTooMuchIsNoExample() throws IOException {
+    void shouldRejectFilesWithTooManyInvalidRows() throws IOException {
         Path file =
                 Requests.file(folder, "chat.jsonl", GOOD, GOOD, "{\"instruction\": \"One?\", \"output\": {}}", GOOD);
 
@@ -84,7 +84,7 @@ class ExampleRowsTest {
     }
 
     @Test
-    void shouldRefuseFilesOfWhichNothingIsLeft() throws IOException {
+    void shouldRejectFilesWithoutUsableExamples() throws IOException {
         requests.length = 8;
         Path file = Requests.file(folder, "chat.jsonl", GOOD);
 
@@ -146,7 +146,7 @@ class ExampleRowsTest {
     }
 
     @Test
-    void shouldAskTheReferenceForGroupsOfOneSize() throws IOException {
+    void shouldScorePairsInFixedSizeBatches() throws IOException {
         requests.kind = RunKind.DPO;
         Path file = Requests.file(
                 folder,
@@ -213,7 +213,7 @@ class ExampleRowsTest {
     }
 
     @Test
-    void shouldLearnTheEndOfAnswersWhereItIsAlsoThePadding() throws IOException {
+    void shouldTrainOnTheEndTokenEvenIfItIsThePadToken() throws IOException {
         requests.tokenizer = tokenizer("\"pad_token\": \"<|endoftext|>\"", "\"pad_token\": \"<|im_end|>\"");
         Path file = Requests.file(folder, "chat.jsonl", GOOD);
 
@@ -223,20 +223,20 @@ class ExampleRowsTest {
     }
 
     /** Copies the project's tokenizer, replacing a string in its files. */
-    private Path tokenizer(String words, String others) throws IOException {
+    private Path tokenizer(String target, String replacement) throws IOException {
         Path copy = Files.createDirectory(folder.resolve("tokenizer"));
         boolean changed = false;
         for (String name : List.of("tokenizer.json", "tokenizer_config.json")) {
             String text = Files.readString(Requests.TOKENIZER.resolve(name));
-            changed |= text.contains(words);
-            Files.writeString(copy.resolve(name), text.replace(words, others));
+            changed |= text.contains(target);
+            Files.writeString(copy.resolve(name), text.replace(target, replacement));
         }
         assertThat(changed).isTrue();
         return copy;
     }
 
     @Test
-    void shouldNeverHaveAQuestionOnBothSides() throws IOException {
+    void shouldNeverPutAQuestionInBothSplits() throws IOException {
         requests.share = 0.3;
         String[] rows = IntStream.range(0, 200)
                 .mapToObj(i -> "{\"instruction\": \"" + (i % 2 == 0 ? "What is " : "what  is ") + i / 4
@@ -281,9 +281,9 @@ class ExampleRowsTest {
         List<String> found = new ArrayList<>();
         for (int[] row : rows("train-1", requests.length + 1)) {
             for (int from = 0; from < row.length && !MarkedToken.isPadding(row[from]); ) {
-                assertThat(MarkedToken.isBeginning(row[from])).isTrue();
+                assertThat(MarkedToken.isExampleStart(row[from])).isTrue();
                 int to = from + 1;
-                while (to < row.length && !MarkedToken.isBeginning(row[to])) {
+                while (to < row.length && !MarkedToken.isExampleStart(row[to])) {
                     to++;
                 }
                 found.add(requests.text(Arrays.copyOfRange(row, from, to)).replaceAll("(?s).*\\[(.*)<.im_end.*", "$1"));

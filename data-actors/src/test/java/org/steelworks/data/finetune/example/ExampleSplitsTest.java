@@ -20,7 +20,7 @@ class ExampleSplitsTest {
     private final Requests requests = new Requests();
 
     private List<String> origins(Path train) throws IOException {
-        return requests.shown(train).stream()
+        return requests.samples(train).stream()
                 .map(shown -> (shown.isTrain() ? "trains on " : "validates on ")
                         + shown.file().getParent().getFileName())
                 .distinct()
@@ -51,7 +51,7 @@ class ExampleSplitsTest {
     void shouldTrainOnATestFileOnlyIfItIsNamed() throws IOException {
         Path test = Requests.file(folder, "test.jsonl", "{\"question\": \"Who?\", \"answer\": \"Ann.\"}");
 
-        assertThat(requests.shown(test)).hasSize(1);
-        assertThatThrownBy(() -> requests.shown(folder)).hasMessageContainingAll("has no train split", "test.jsonl");
+        assertThat(requests.samples(test)).hasSize(1);
+        assertThatThrownBy(() -> requests.samples(folder)).hasMessageContainingAll("has no train split", "test.jsonl");
     }
 }

@@ -257,9 +257,9 @@ class LearntTokensTest {
             int[] ids = Arrays.stream(row).map(MarkedToken::id).toArray();
             int start = 0;
             for (int end = 1; end <= row.length; end++) {
-                if (!MarkedToken.isLearnt(row[end - 1])) {
+                if (!MarkedToken.isTarget(row[end - 1])) {
                     start = end;
-                } else if (end == row.length || !MarkedToken.isLearnt(row[end])) {
+                } else if (end == row.length || !MarkedToken.isTarget(row[end])) {
                     found.add(Arrays.copyOf(ids, start));
                     found.add(Arrays.copyOfRange(ids, start, end));
                 }

@@ -29,7 +29,7 @@ class OtherToolsTest {
     private static final String USER = "{'role': 'user', 'content': 'Oven?'}";
     private static final String HOT = "{'role': 'assistant', 'content': 'Hot.'}";
     private static final String COLD = "{'role': 'assistant', 'content': 'Cold.'}";
-    private static final String ASKED = "<user>Oven?|<assistant>";
+    private static final String PROMPT = "<user>Oven?|<assistant>";
     private static final String BAKE = "{'name': 'bake', 'arguments': {'n': 1}}";
     private static final String CALL = "<tool_call>\n{\"name\":\"bake\",\"arguments\":{\"n\":1}}\n</tool_call>";
 
@@ -69,20 +69,20 @@ class OtherToolsTest {
                 "{'prompt': '[{´role´: ´user´, ´content´: ´Oven?´}]', 'completion': '[{´role´: ´assistant´, ´content´: ´Hot.´}]'}"
             })
     void shouldReadAConversationAndUseAllOfIt(String row) throws IOException {
-        assertThat(read(row, row)).containsExactly(ASKED + "[Hot.|]", ASKED + "[Hot.|]");
+        assertThat(read(row, row)).containsExactly(PROMPT + "[Hot.|]", PROMPT + "[Hot.|]");
         assertThat(unused()).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"7, 7", "-2.5, -2.5", "12345678.9, 12345678.9", "1e-7, 0.0000001", "3.0, 3.0", "true, true"})
     void shouldTrainOnNumbers(String json, String text) throws IOException {
-        assertThat(read("{'question': 'Oven?', 'answer': " + json + "}")).containsExactly(ASKED + "[" + text + "|]");
+        assertThat(read("{'question': 'Oven?', 'answer': " + json + "}")).containsExactly(PROMPT + "[" + text + "|]");
     }
 
     @Test
     void shouldKeepAnAnswerThatIsJsonText() throws IOException {
         assertThat(read("{'question': 'Oven?', 'answer': '[{´role´: ´cook´, ´text´: ´a´}]'}"))
-                .containsExactly(ASKED + "[[{'role': 'cook', 'text': 'a'}]|]");
+                .containsExactly(PROMPT + "[[{'role': 'cook', 'text': 'a'}]|]");
     }
 
     @ParameterizedTest
@@ -99,7 +99,7 @@ class OtherToolsTest {
         String wrong = USER + ", {'role': 'assistant', 'content': 'Cold.', " + flag + "}";
         String row = "{'messages': [" + wrong + ", " + USER + ", " + HOT + "]}";
 
-        assertThat(read(row, "{'messages': [" + wrong + "]}")).containsExactly(ASKED + "Cold.|" + ASKED + "[Hot.|]");
+        assertThat(read(row, "{'messages': [" + wrong + "]}")).containsExactly(PROMPT + "Cold.|" + PROMPT + "[Hot.|]");
         assertThat(counts.leftOut()).isEqualTo(Map.of("no answer is flagged for training", 1L));
         assertThat(unused()).isEmpty();
         requests.learn = Learn.ALL;
@@ -119,16 +119,16 @@ class OtherToolsTest {
         requests.kind = RunKind.DPO;
         assertThat(read("{'prompt': 'Oven?', 'chosen': {'role': 'assistant', 'content': 'Hot.', 'weight': 0.5},"
                         + " 'rejected': {'role': 'assistant', 'content': 'Cold.', 'loss': false}}"))
-                .containsExactly(ASKED + "[Hot.|]", ASKED + "[Cold.|]");
+                .containsExactly(PROMPT + "[Hot.|]", PROMPT + "[Cold.|]");
         assertThat(unused()).containsExactly("chosen.weight 1 0.5", "rejected.loss 1 false");
     }
 
     @Test
     void shouldNotTakeOtherColumnsForMessages() throws IOException {
         assertThat(read("{'question': 'Oven?', 'contents': ['a', 'b'], 'answer': 'Hot.'}"))
-                .containsExactly(ASKED + "[Hot.|]");
+                .containsExactly(PROMPT + "[Hot.|]");
         assertThat(read("[{'question': 'Oven?', 'answer': 'Hot.', 'author': 'human', 'text': 'a'}]"))
-                .containsExactly(ASKED + "[Hot.|]");
+                .containsExactly(PROMPT + "[Hot.|]");
     }
 
     @Test
@@ -145,7 +145,7 @@ class OtherToolsTest {
                         "{'messages': [" + USER + ", " + COLD + "], 'label': 0}",
                         "{'instruction': 'Oven?', 'output': 'Cold.', 'kto_tag': 'False'}",
                         "{'instruction': 'Oven?', 'output': 'Hot.', 'label': 0}"))
-                .containsExactly(ASKED + "[Hot.|]");
+                .containsExactly(PROMPT + "[Hot.|]");
         assertThat(counts.leftOut()).isEqualTo(Map.of("labelled as undesirable", 3L));
         assertThat(unused()).containsExactly("label 1 0");
     }
@@ -160,9 +160,9 @@ class OtherToolsTest {
                 "{'question': 'Oven?', 'thinking': 'It glows.', 'answer': 'Hot.'}"
             })
     void shouldTrainOnReasoningUnlessItIsTurnedOff(String row) throws IOException {
-        assertThat(read(row)).containsExactly(ASKED + "[<think>\nIt glows.\n</think>\n\nHot.|]");
+        assertThat(read(row)).containsExactly(PROMPT + "[<think>\nIt glows.\n</think>\n\nHot.|]");
         requests.fields = Map.of(FieldRole.REASONING, "");
-        assertThat(read(row)).containsExactly(ASKED + "[Hot.|]");
+        assertThat(read(row)).containsExactly(PROMPT + "[Hot.|]");
         assertThat(unused()).singleElement().asString().endsWith(" 1 It glows.");
     }
 
@@ -181,7 +181,7 @@ class OtherToolsTest {
     void shouldJoinWordsAndCallsInOneAnswer(String calls) throws IOException {
         requests.length = 256;
         assertThat(read("{'messages': [" + USER + ", " + calls + ", " + COLD + "]}"))
-                .containsExactly(ASKED + "[Hot.\n" + CALL + "\n" + CALL + "|]<tool>{\"ok\":1}|<assistant>[Cold.|]");
+                .containsExactly(PROMPT + "[Hot.\n" + CALL + "\n" + CALL + "|]<tool>{\"ok\":1}|<assistant>[Cold.|]");
         assertThat(unused()).isEmpty();
     }
 
@@ -200,10 +200,10 @@ class OtherToolsTest {
             })
     void shouldReadAPairAndTrainSftOnItsChosenAnswer(String row) throws IOException {
         requests.kind = RunKind.DPO;
-        assertThat(read(row)).containsExactly(ASKED + "[Hot.|]", ASKED + "[Cold.|]");
+        assertThat(read(row)).containsExactly(PROMPT + "[Hot.|]", PROMPT + "[Cold.|]");
         assertThat(unused()).isEmpty();
         requests.kind = RunKind.SFT;
-        assertThat(read(row)).containsExactly(ASKED + "[Hot.|]");
+        assertThat(read(row)).containsExactly(PROMPT + "[Hot.|]");
         assertThat(unused()).isNotEmpty().allMatch(field -> field.matches("(?is)(rejected|non_preferred).*"));
     }
 
@@ -218,7 +218,7 @@ class OtherToolsTest {
             })
     void shouldFindTheReferenceAnswerByTheNamesOfSft(String row) throws IOException {
         requests.kind = RunKind.GRPO;
-        assertThat(read(row)).containsExactly(ASKED);
+        assertThat(read(row)).containsExactly(PROMPT);
         assertThat(shown.get(0).fields()).contains("\"prompt\":\"Oven?\"", "\"answer\":\"180\"");
     }
 
@@ -302,7 +302,7 @@ class OtherToolsTest {
                         "{'instruction': 'Pick.', 'item': {'stem': 'Oven?', 'by': 'Ida'}, 'options': '[´hot´ ´cold´]', 'right': [1]}",
                         "{'question': 'Oven?', 'answer': 'Hot.'}",
                         "{'item': {'stem': 'Oven?'}, 'right': [1]}"))
-                .containsExactly("<system>Pick.|<user>Oven? {$}\nA. hot\nB. cold|<assistant>[B|]", ASKED + "[Hot.|]");
+                .containsExactly("<system>Pick.|<user>Oven? {$}\nA. hot\nB. cold|<assistant>[B|]", PROMPT + "[Hot.|]");
         assertThat(unused()).containsExactly("item.by 1 Ida");
         assertThat(view.firstBad()).contains("line 3: options is not among the fields (item, right)");
     }
@@ -334,7 +334,7 @@ class OtherToolsTest {
         assertThat(texts.get(1)).matches("<user>Oven\\?\\|<assistant>\\[" + cut + "\\|]");
         assertThat(texts.get(2)).matches("<user>" + cut + "\\|<assistant>\\[" + cut + "\\|]");
         // each of two texts loses at most the four bytes of one character more than it must
-        assertThat(shown).allSatisfy(one -> assertThat(one.rows().get(0).length).isBetween(length - 8, length));
+        assertThat(shown).allSatisfy(sample -> assertThat(sample.rows().get(0).length).isBetween(length - 8, length));
 
         requests.kind = RunKind.DPO;
         assertThat(read("{'prompt': '" + longer + "', 'chosen': 'Hot.', 'rejected': '" + longer + "'}"))
@@ -349,9 +349,9 @@ class OtherToolsTest {
         requests.length = 60;
         String row = "[" + USER + ", " + HOT + (", " + USER + ", " + COLD).repeat(30) + "]";
 
-        assertThat(read(row).get(0)).startsWith(ASKED + "[Hot.|]").endsWith(ASKED + "[Cold.|]");
+        assertThat(read(row).get(0)).startsWith(PROMPT + "[Hot.|]").endsWith(PROMPT + "[Cold.|]");
         requests.learn = Learn.LAST_ANSWER;
-        assertThat(read(row).get(0)).startsWith(ASKED).doesNotContain("Hot").endsWith(ASKED + "[Cold.|]");
+        assertThat(read(row).get(0)).startsWith(PROMPT).doesNotContain("Hot").endsWith(PROMPT + "[Cold.|]");
     }
 
     private List<String> read(String... rows) throws IOException {

@@ -81,12 +81,12 @@ final class Requests {
     }
 
     /** Encodes all examples of the files. */
-    List<ExampleView.Shown> shown(Path... train) throws IOException {
-        List<ExampleView.Shown> shown = new ArrayList<>();
+    List<ExampleView.Shown> samples(Path... train) throws IOException {
+        List<ExampleView.Shown> samples = new ArrayList<>();
         try (Tokenizer open = Tokenizer.open(tokenizer)) {
-            new ExampleView(of(train)).forEach(open, shown::add);
+            new ExampleView(of(train)).forEach(open, samples::add);
         }
-        return shown;
+        return samples;
     }
 
     /** Decodes a row, with brackets around the tokens that have a loss. */
@@ -100,9 +100,9 @@ final class Requests {
         StringBuilder text = new StringBuilder();
         int from = 0;
         while (from < row.length && !MarkedToken.isPadding(row[from])) {
-            boolean isLearnt = MarkedToken.isLearnt(row[from]);
+            boolean isLearnt = MarkedToken.isTarget(row[from]);
             int to = from;
-            while (to < row.length && !MarkedToken.isPadding(row[to]) && MarkedToken.isLearnt(row[to]) == isLearnt) {
+            while (to < row.length && !MarkedToken.isPadding(row[to]) && MarkedToken.isTarget(row[to]) == isLearnt) {
                 to++;
             }
             String piece = open.decode(

@@ -20,7 +20,7 @@ class RowLengthsTest {
     private final Requests requests = new Requests();
 
     private int length(Path file) throws IOException {
-        return requests.shown(file).get(0).rows().get(0).length;
+        return requests.samples(file).get(0).rows().get(0).length;
     }
 
     @Test
@@ -34,12 +34,12 @@ class RowLengthsTest {
         RowLengths.Sides sides = RowLengths.sample(requests.of(many, few));
 
         assertThat(sides.train().count()).hasValue(4);
-        assertThat(sides.train().longestOf(1)).isCloseTo((shorter + longer) / 2.0, within(ROUNDING));
+        assertThat(sides.train().expectedMaxLength(1)).isCloseTo((shorter + longer) / 2.0, within(ROUNDING));
         // two draws are both short in one case of four
-        assertThat(sides.train().longestOf(2)).isCloseTo((shorter + 3 * longer) / 4.0, within(ROUNDING));
-        assertThat(sides.train().longestOf(1e9)).isEqualTo(longer);
+        assertThat(sides.train().expectedMaxLength(2)).isCloseTo((shorter + 3 * longer) / 4.0, within(ROUNDING));
+        assertThat(sides.train().expectedMaxLength(1e9)).isEqualTo(longer);
         assertThat(sides.validation().count()).hasValue(1);
-        assertThat(sides.validation().longestOf(4)).isEqualTo(longer);
+        assertThat(sides.validation().expectedMaxLength(4)).isEqualTo(longer);
     }
 
     @Test
@@ -52,7 +52,7 @@ class RowLengthsTest {
         RowLengths train = RowLengths.sample(requests.of(file)).train();
 
         assertThat(train.count()).hasValue(2);
-        assertThat(train.longestOf(1)).isEqualTo(2 * length);
+        assertThat(train.expectedMaxLength(1)).isEqualTo(2 * length);
     }
 
     @Test
@@ -63,7 +63,7 @@ class RowLengthsTest {
 
         assertThat(sides.train().count()).isEmpty();
         assertThat(sides.train().sourceRows()).containsExactly(3L);
-        assertThat(sides.train().longestOf(100)).isEqualTo(length(file));
+        assertThat(sides.train().expectedMaxLength(100)).isEqualTo(length(file));
         assertThat(sides.validation().count()).hasValue(0);
     }
 }

@@ -32,7 +32,7 @@ class TemplateCoderTest {
 
     /** A Mistral-style format, which trims the content and has no token before an answer. */
     @Test
-    void shouldLearnWhatTheTemplateMakesOfAnswersWithTheirEnd() throws IOException {
+    void shouldTrainOnTheRenderedAnswerAndItsEndToken() throws IOException {
         assertThat(text("{% for m in messages %}{% if m.role == 'user' %}[INST] {{ m.content }} [/INST]"
                         + "{% else %} {{ m.content | trim }}<|im_end|>{% endif %}{% endfor %}"))
                 .isEqualTo("[INST] One? [/INST]{ Two.<|im_end|>}[INST] a<|im_end|>b [/INST]{ Three.<|im_end|>}");
@@ -54,7 +54,7 @@ class TemplateCoderTest {
                 + "{% else %} {{ m.content }}<|im_end|>{% endif %}{% endfor %}");
         Path rows = Requests.file(folder, "one.jsonl", "{\"instruction\": \"Where?\", \"output\": \"the sea\"}");
 
-        int[] row = requests.shown(rows).get(0).rows().get(0);
+        int[] row = requests.samples(rows).get(0).rows().get(0);
 
         assertThat(requests.text(row)).isEqualTo("Q: Where? A:[ the sea<|im_end|>]");
         try (Tokenizer tokenizer = Tokenizer.open(requests.tokenizer)) {
@@ -93,7 +93,7 @@ class TemplateCoderTest {
                     .samples()
                     .get(0));
             assertThat(OwnTemplate.of(exported, Map.of())
-                            .write(new ChatRequest(talk.messages(), tools, Map.of()), false, OwnTemplate.ANY_DAY))
+                            .write(new ChatRequest(talk.messages(), tools, Map.of()), false, OwnTemplate.FIXED_DATE))
                     .hasToString(tokenizer.decode(trained, false));
         }
     }
@@ -110,7 +110,7 @@ class TemplateCoderTest {
     private String text(String template) throws IOException {
         requests.useTemplate(folder, template);
         Path rows = Requests.file(folder, "rows.jsonl", ROW);
-        String text = requests.text(requests.shown(rows).get(0).rows().get(0));
+        String text = requests.text(requests.samples(rows).get(0).rows().get(0));
         return text.replace("[INST]", "(INST)")
                 .replace("[/INST]", "(/INST)")
                 .replace('[', '{')

@@ -30,12 +30,12 @@ class OrdinaryReaderTest {
             text.append(text.isEmpty() ? "" : "<|im_end|>\n");
             text.append("<|im_start|>").append(turn, 0, colon).append('\n').append(turn.substring(colon + 1));
         }
-        boolean own = turns[0].startsWith("system:");
-        return new RawRecord.Text((own ? "" : SYSTEM) + text);
+        boolean hasSystemTurn = turns[0].startsWith("system:");
+        return new RawRecord.Text((hasSystemTurn ? "" : SYSTEM) + text);
     }
 
     @Test
-    void shouldTakeACompleteTextWhateverLiesBesideIt() {
+    void shouldPreferTheTextFieldToOtherFields() {
         assertThat(
                         read(
                                 "{'title': 't', 'summary': 's', 'text': 'The text.', 'messages': [{'role': 'user', 'content': 'x'}]}"))

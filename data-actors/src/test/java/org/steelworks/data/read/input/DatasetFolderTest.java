@@ -74,7 +74,7 @@ class DatasetFolderTest {
 
         assertThat(names(set.forTraining(true))).isEqualTo("en/a1.csv en/deep/a2.csv");
         assertThat(names(set.of(Split.VALIDATION))).isEqualTo("en/b.csv");
-        assertThat(String.join("\n", skipped.told()))
+        assertThat(String.join("\n", skipped.summarize()))
                 .contains(
                         "c.csv was skipped: it is in the test split",
                         "train.csv was skipped: it is not in the data set's");
@@ -93,7 +93,7 @@ class DatasetFolderTest {
     }
 
     @Test
-    void shouldReadASplitsFolderThatIsNamedItself() throws IOException {
+    void shouldReadASplitFolderThatIsGivenDirectly() throws IOException {
         create("test/test-0.jsonl");
 
         assertThat(names(DatasetFolder.of(folder.resolve("test"), skipped).forTraining(true)))
@@ -117,7 +117,7 @@ class DatasetFolderTest {
 
         create("train.jsonl more.jsonl");
         assertThat(corpus()).isEqualTo("evaluation.md more.jsonl test/a.txt train.jsonl train.md");
-        assertThat(skipped.told())
+        assertThat(skipped.summarize())
                 .singleElement()
                 .asString()
                 .contains("test.jsonl was skipped: it is in the test split");

@@ -12,22 +12,22 @@ import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFiles;
 
 class FormatScanTest {
-    private static final int LONGEST = 1000;
-    private static final String TOO_LONG = "{\"text\": \"" + "a".repeat(LONGEST) + "\"}\n";
+    private static final int MAX_RECORD_BYTES = 1000;
+    private static final String TOO_LONG = "{\"text\": \"" + "a".repeat(MAX_RECORD_BYTES) + "\"}\n";
     private static final String BAIKE = "{\"title\": \"t\", \"summary\": \"s\"}\n";
 
     @TempDir
     Path folder;
 
-    private RawFormat format(String name, int longest, String content) throws Exception {
+    private RawFormat format(String name, int maxBytes, String content) throws Exception {
         Path file = Files.writeString(folder.resolve(name), content);
-        return new FormatScan(name, file, TextField.TEXT, TextFiles.USUAL, longest)
+        return new FormatScan(name, file, TextField.TEXT, TextFiles.DEFAULT, maxBytes)
                 .found()
                 .format();
     }
 
     @Test
-    void shouldKnowAFileWhoseRecordsAllAreLong() throws Exception {
+    void shouldDetectFormatWhenAllRecordsAreLong() throws Exception {
         String record = "{\"instruction\": \"" + "a".repeat(3 << 19) + "\", \"output\": \"b\"}\n";
 
         assertThat(format("long.jsonl", 64 << 20, record.repeat(2))).isEqualTo(RawFormat.RECORDS);
@@ -35,8 +35,8 @@ class FormatScanTest {
 
     @Test
     void shouldReadAFileWhoseNameHasALineEnd() throws Exception {
-        assertThat(format("two\nlines.txt", LONGEST, "a text\n")).isEqualTo(RawFormat.DOCUMENT);
-        assertThat(format("two\nlines.csv", LONGEST, "id,text\n1,a\n")).isEqualTo(RawFormat.RECORDS);
+        assertThat(format("two\nlines.txt", MAX_RECORD_BYTES, "a text\n")).isEqualTo(RawFormat.DOCUMENT);
+        assertThat(format("two\nlines.csv", MAX_RECORD_BYTES, "id,text\n1,a\n")).isEqualTo(RawFormat.RECORDS);
         assertThat(ShownName.of("two\nlines.txt")).isEqualTo("two\\x0alines.txt");
     }
 
@@ -44,30 +44,30 @@ class FormatScanTest {
     void shouldReadATextThatQuotesARecordAsText() throws Exception {
         String record = "{\"text\": \"a\"}\n";
 
-        assertThat(format("guide.md", LONGEST, "```\n" + record.repeat(9) + "```\n"))
+        assertThat(format("guide.md", MAX_RECORD_BYTES, "```\n" + record.repeat(9) + "```\n"))
                 .isEqualTo(RawFormat.DOCUMENT);
-        assertThat(format("notes.txt", LONGEST, record + "This is a row.\n")).isEqualTo(RawFormat.DOCUMENT);
-        assertThat(format("rows.txt", LONGEST, "{broken\n" + record)).isEqualTo(RawFormat.RECORDS);
+        assertThat(format("notes.txt", MAX_RECORD_BYTES, record + "This is a row.\n")).isEqualTo(RawFormat.DOCUMENT);
+        assertThat(format("rows.txt", MAX_RECORD_BYTES, "{broken\n" + record)).isEqualTo(RawFormat.RECORDS);
     }
 
     @Test
-    void shouldSayWhatATableLacks() {
-        assertThatThrownBy(() -> format("prices.csv", LONGEST, "id,price\n1,2\n3,4\n"))
+    void shouldReportMissingTextColumnOrRows() {
+        assertThatThrownBy(() -> format("prices.csv", MAX_RECORD_BYTES, "id,price\n1,2\n3,4\n"))
                 .isInstanceOf(FormatScan.NotRead.class)
                 .hasMessageContaining("the table's first 2 rows have no text in a column")
                 .hasMessageContaining("--text-field");
-        assertThatThrownBy(() -> format("empty.csv", LONGEST, "id,text\n"))
+        assertThatThrownBy(() -> format("empty.csv", MAX_RECORD_BYTES, "id,text\n"))
                 .hasMessage("the table has no rows below its header");
     }
 
     @Test
-    void shouldLookBehindRecordsThatAreTooLongToBeRead() throws Exception {
-        assertThat(format("a.jsonl", LONGEST, TOO_LONG.repeat(49) + BAIKE)).isEqualTo(RawFormat.BAIKE);
-        assertThat(format("b.jsonl", LONGEST, TOO_LONG.repeat(60)))
+    void shouldSkipOversizedRecordsDuringDetection() throws Exception {
+        assertThat(format("a.jsonl", MAX_RECORD_BYTES, TOO_LONG.repeat(49) + BAIKE)).isEqualTo(RawFormat.BAIKE);
+        assertThat(format("b.jsonl", MAX_RECORD_BYTES, TOO_LONG.repeat(60)))
                 .as("each is reported when the file is read")
                 .isEqualTo(RawFormat.JSONL);
-        assertThat(format("c.txt", LONGEST, TOO_LONG.repeat(60))).isEqualTo(RawFormat.DOCUMENT);
-        assertThatThrownBy(() -> format("d.jsonl", LONGEST, TOO_LONG + "{\"other\": 1}\n".repeat(60)))
+        assertThat(format("c.txt", MAX_RECORD_BYTES, TOO_LONG.repeat(60))).isEqualTo(RawFormat.DOCUMENT);
+        assertThatThrownBy(() -> format("d.jsonl", MAX_RECORD_BYTES, TOO_LONG + "{\"other\": 1}\n".repeat(60)))
                 .isInstanceOf(FormatScan.NotRead.class)
                 .hasMessageContaining("none of the first 50 records is a JSON object with \"text\"");
     }

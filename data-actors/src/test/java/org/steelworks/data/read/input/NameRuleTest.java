@@ -31,8 +31,8 @@ class NameRuleTest {
         "auto,part-1.jsonl.tar.gz,true",
         "auto,a.jsonl.part-1,false"
     })
-    void shouldTakeTheNamesOfTheFormat(String format, String name, boolean taken) {
-        assertThat(NameRule.of(RawFormat.of(format), ReadingRules.CORRECTED).takes(name))
-                .isEqualTo(taken);
+    void shouldAcceptTheFileNamesOfEachFormat(String format, String name, boolean accepted) {
+        assertThat(NameRule.of(RawFormat.of(format), ReadingRules.CORRECTED).accepts(name))
+                .isEqualTo(accepted);
     }
 }

@@ -49,7 +49,7 @@ class RowFileTest {
         file.forEach(row -> rows.add(
                 row.problem().isEmpty()
                         ? RecordParser.json().readTree(row.bytes()).toString().replace('"', '\'')
-                        : file.place(row.number()).substring(path.toString().length()) + ": " + row.problem()));
+                        : file.location(row.number()).substring(path.toString().length()) + ": " + row.problem()));
         return rows;
     }
 
@@ -159,7 +159,7 @@ class RowFileTest {
     void shouldFindATextFieldInAParquetStruct() throws Exception {
         Path path = TABLES.resolve("struct.parquet");
         TextField field = new TextField("Page.body");
-        FormatScan.Found found = new FormatScan("struct.parquet", path, field, TextFiles.USUAL, 1000).found();
+        FormatScan.Found found = new FormatScan("struct.parquet", path, field, TextFiles.DEFAULT, 1000).found();
         Reading reading = Reading.whole(1000, ReadingRules.CORRECTED);
 
         try (RecordSource records = OpenRecords.open(

@@ -88,7 +88,7 @@ class OfficeReaderTest {
     }
 
     @Test
-    void shouldReadDocumentsOneAfterTheOtherAndSayWhyOneHasNoText() throws Exception {
+    void shouldReadDocumentsInSequenceAndExplainFailures() throws Exception {
         OfficeReader reader = new OfficeReader(60);
 
         assertThat(reader.read(word("春天来了。", "Birds sing.")).text().split("\\s+"))
@@ -103,11 +103,11 @@ class OfficeReaderTest {
     }
 
     @Test
-    void shouldEndWhatTakesTooLongAndReadTheNextDocument() throws Exception {
-        OfficeReader hasty = new OfficeReader(0);
+    void shouldTimeOutAndReadTheNextDocument() throws Exception {
+        OfficeReader zeroTimeoutReader = new OfficeReader(0);
         Path file = word("Birds sing.");
 
-        assertThatThrownBy(() -> hasty.read(file))
+        assertThatThrownBy(() -> zeroTimeoutReader.read(file))
                 .hasMessage("reading it made no progress for 0 s; export it again or split it");
         assertThat(new OfficeReader(60).read(file).text()).isEqualTo("Birds sing.");
     }

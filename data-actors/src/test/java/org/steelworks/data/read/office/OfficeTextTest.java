@@ -142,7 +142,7 @@ class OfficeTextTest {
     }
 
     @Test
-    void shouldDoTheSameForOpenDocumentAndRtf() throws IOException {
+    void shouldPutOpenDocumentAndRtfNotesAfterTheBody() throws IOException {
         Path open = zip(
                 "content.xml",
                 "<text><tracked-changes><p>soft</p></tracked-changes><p>Bronze<note><note-citation>1</note-citation>"
@@ -157,7 +157,7 @@ class OfficeTextTest {
     }
 
     @Test
-    void shouldNameWhatAFileReallyIs() throws IOException {
+    void shouldReportTheActualFileType() throws IOException {
         Path page = Files.writeString(folder.resolve("a.pdf"), "<html>Please log in");
 
         assertThatThrownBy(() -> OfficeText.of(page)).hasMessageContaining("it is a web page");

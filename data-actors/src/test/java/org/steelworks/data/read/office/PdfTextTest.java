@@ -150,7 +150,7 @@ class PdfTextTest {
         "Eisen-, und Stahlwerk, '', '- '"
     })
     void shouldKeepTheHyphenOfCompoundsOnly(String line, String next, String elsewhere, String joint) {
-        assertThat(new HyphenRule(Stream.of(elsewhere, line, next)).joint(line, next))
+        assertThat(new HyphenRule(Stream.of(elsewhere, line, next)).joiner(line, next))
                 .isEqualTo(joint);
     }
 }

@@ -48,7 +48,7 @@ class RawReaderTest {
                 "{\"title\":\"x\",\"summary\":null} | title or summary is empty",
                 "{\"title\":\"短\",\"summary\":\"短\",\"sections\":[]} | text shorter than 20 characters",
             })
-    void shouldSayWhyASoundEntryIsLeftOut(String json, String reason) {
+    void shouldReportWhyAValidEntryIsSkipped(String json, String reason) {
         assertThat(read(RawFormat.BAIKE, json)).isEqualTo(new RawRecord.Skipped(reason));
     }
 
@@ -115,7 +115,7 @@ class RawReaderTest {
     }
 
     @Test
-    void shouldPairQuestionsAndAnswersByPlaceAndSpeaker() {
+    void shouldPairQuestionsAndAnswersByIndexAndSpeaker() {
         String json =
                 "{\"conversations\":[{\"from\":\"human\",\"value\":\"1+1？\"},{\"from\":\"assistant\",\"value\":\"2。\"},"
                         + "{\"from\":\"human\",\"value\":\"x\"},{\"from\":\"human\",\"value\":\"y\"}]}";
@@ -125,7 +125,7 @@ class RawReaderTest {
     }
 
     @Test
-    void shouldKeepTheEndOfAnAnswerThatTheOriginalEatsAway() {
+    void shouldKeepAnswerEndingThatSteelLlmStrips() {
         String json = "{\"conversations\":[{\"from\":\"human\",\"value\":\"q\"},"
                 + "{\"from\":\"assistant\",\"value\":\"See you at the end\"}]}";
         String start = HEAD + "<|im_start|>user\nq<|im_end|>\n<|im_start|>assistant\n";
@@ -153,14 +153,14 @@ class RawReaderTest {
     }
 
     @Test
-    void shouldKeepAnEndTheSameForQuestionsByAnyRules() {
+    void shouldKeepSingleAnswerEndingInBothModes() {
         String json = "{\"title\":\"q\",\"answer\":\"the end\"}";
 
         assertThat(read(RawFormat.BAIDU_QA, ReadingRules.COMPAT, json)).isEqualTo(read(RawFormat.BAIDU_QA, json));
     }
 
     @Test
-    void shouldEatAwayTheEndOfAConversationByTheOriginalsRules() {
+    void shouldStripConversationEndingInCompatMode() {
         String json = "{\"category\":\"x\",\"conversation\":[{\"human\":\"a\",\"assistant\":\"b。\"},"
                 + "{\"human\":\"c\",\"assistant\":\"fine\"}]}";
 
@@ -247,7 +247,7 @@ class RawReaderTest {
     }
 
     @Test
-    void shouldSayInPlainWordsWhatIsNoJson() {
+    void shouldExplainJsonSyntaxErrors() {
         assertThat(read(RawFormat.JSONL, "// made in 2024"))
                 .isEqualTo(
                         new RawRecord.Malformed(
@@ -277,7 +277,7 @@ class RawReaderTest {
     }
 
     @Test
-    void shouldFindTheTextWhereTheFieldSays() {
+    void shouldReadTheConfiguredTextField() {
         TextField nested = new TextField("data.body");
         RawParser parser = RawFormat.JSONL.parser(ReadingRules.CORRECTED, nested);
 
@@ -291,7 +291,7 @@ class RawReaderTest {
     }
 
     @Test
-    void shouldTakeAByteOrderMarkForAFaultByTheOriginalsRulesAlone() {
+    void shouldRejectByteOrderMarkOnlyInCompatMode() {
         String json = "\uFEFF{\"text\":\"a\"}";
 
         assertThat(read(RawFormat.JSONL, json)).isEqualTo(new RawRecord.Text("a"));
@@ -316,12 +316,12 @@ class RawReaderTest {
                 "{\"text\":\"a\",\"summary\":1,\"title\":1} | records",
                 "{\"content\":1,\"max_stars_count\":1} | starcoder",
             })
-    void shouldTellFormatsByTheirKeys(String json, String format) {
+    void shouldDetectFormatsByTheirKeys(String json, String format) {
         assertThat(FormatDetection.of(line(json), TextField.TEXT)).contains(RawFormat.of(format));
     }
 
     @Test
-    void shouldNotTellAFormatByOtherKeysOrADamagedRecord() {
+    void shouldDetectNoFormatForUnknownKeysOrCorruptRecords() {
         assertThat(FormatDetection.of(line("{broken"), TextField.TEXT)).isEmpty();
         assertThat(FormatDetection.of(line("{\"other\":1}"), TextField.TEXT)).isEmpty();
         RawLine tooLong = new RawLine(1, 0, "{\"text\":\"a\"}".getBytes(UTF_8), "the line is too long", false);

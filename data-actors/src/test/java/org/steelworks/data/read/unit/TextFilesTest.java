@@ -8,12 +8,12 @@ import org.steelworks.text.encoding.Encoding;
 
 class TextFilesTest {
     @Test
-    void shouldKnowAllThatARecipeMaySay() {
+    void shouldAcceptEveryRecipeValue() {
         for (String document : PrepareSpec.DOCUMENTS) {
             for (String encoding : PrepareSpec.ENCODINGS) {
-                TextFiles said = TextFiles.USUAL.unless(document, encoding);
-                assertThat(said.document().key()).isEqualTo(document.equals("auto") ? "file" : document);
-                assertThat(said.encoding() == null ? "auto" : said.encoding().key())
+                TextFiles options = TextFiles.DEFAULT.withOverrides(document, encoding);
+                assertThat(options.document().key()).isEqualTo(document.equals("auto") ? "file" : document);
+                assertThat(options.encoding() == null ? "auto" : options.encoding().key())
                         .isEqualTo(encoding);
             }
         }

@@ -36,19 +36,19 @@ class UnitFolderTest {
     void shouldKeepAttemptsApart() throws IOException {
         UnitFolder folder = folder(DIGEST);
 
-        assertThat(folder.aside(7, UnitFolder.Part.TRACE, "a-1"))
-                .isNotEqualTo(folder.aside(7, UnitFolder.Part.TRACE, "a-2"))
-                .isNotEqualTo(folder.aside(8, UnitFolder.Part.TRACE, "a-1"));
+        assertThat(folder.tempFile(7, UnitFolder.Part.TRACE, "a-1"))
+                .isNotEqualTo(folder.tempFile(7, UnitFolder.Part.TRACE, "a-2"))
+                .isNotEqualTo(folder.tempFile(8, UnitFolder.Part.TRACE, "a-1"));
     }
 
     @Test
-    void shouldBelongToTheLastThatTookItAndLoseWhatWasUnfinished() throws IOException {
+    void shouldTransferOwnershipAndDeleteUnfinishedFiles() throws IOException {
         UnitFolder folder = folder(DIGEST);
-        folder.own("first");
-        Files.createFile(folder.aside(1, UnitFolder.Part.DOCUMENTS, "first-1"));
+        folder.claim("first");
+        Files.createFile(folder.tempFile(1, UnitFolder.Part.DOCUMENTS, "first-1"));
         Files.createFile(folder.part(0, UnitFolder.Part.DOCUMENTS));
 
-        folder.own("second");
+        folder.claim("second");
 
         assertThat(folder.isOwnedBy("first")).isFalse();
         assertThat(folder.isOwnedBy("second")).isTrue();
@@ -69,18 +69,18 @@ class UnitFolderTest {
     }
 
     @Test
-    void shouldBeGoneAtOnceForWhoeverStillWritesIntoIt() throws IOException {
+    void shouldRejectLateWritersAfterRemoval() throws IOException {
         UnitFolder folder = folder(DIGEST);
         UnitStore store = new DurableStore();
-        Path aside = folder.aside(1, UnitFolder.Part.DOCUMENTS, "a-1");
-        try (OutputStream late = store.create(aside)) {
+        Path tempFile = folder.tempFile(1, UnitFolder.Part.DOCUMENTS, "a-1");
+        try (OutputStream late = store.create(tempFile)) {
             folder.remove();
             late.write(1);
         }
 
         assertThat(names(out)).isEmpty();
-        assertThatThrownBy(() -> store.publish(aside, folder.part(1, UnitFolder.Part.DOCUMENTS)))
+        assertThatThrownBy(() -> store.publish(tempFile, folder.part(1, UnitFolder.Part.DOCUMENTS)))
                 .isInstanceOf(NoSuchFileException.class);
-        assertThatThrownBy(() -> store.create(aside)).isInstanceOf(NoSuchFileException.class);
+        assertThatThrownBy(() -> store.create(tempFile)).isInstanceOf(NoSuchFileException.class);
     }
 }

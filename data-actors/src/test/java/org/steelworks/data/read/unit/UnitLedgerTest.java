@@ -42,7 +42,7 @@ class UnitLedgerTest {
     }
 
     @Test
-    void shouldForgetAllThatBelongsToAnotherPlan() throws IOException {
+    void shouldDiscardTheStateOfAnotherPlan() throws IOException {
         UnitLedger.open(folder(), "plan", store).append(3, TALLY);
         Path part = folder().part(3, UnitFolder.Part.DOCUMENTS);
         Files.writeString(part, "old");
@@ -52,7 +52,7 @@ class UnitLedgerTest {
     }
 
     @Test
-    void shouldCutATornLastLineAndGoOnBehindIt() throws IOException {
+    void shouldTruncateTornLastLineAndContinue() throws IOException {
         UnitLedger.open(folder(), "plan", store).append(1, TALLY);
         Files.writeString(folder().ledger(), "{\"unit\":2,\"tal", StandardOpenOption.APPEND);
 

@@ -31,13 +31,13 @@ class UnitPlanTest {
     }
 
     @Test
-    void shouldCutTablesAndLinesAlone() {
+    void shouldSplitOnlyTablesAndLineFiles() {
         for (Container container : Container.values()) {
             InputFile file = new InputFile(0, "a", Path.of("a"), 25, 0, RawFormat.JSONL, container, Encoding.UTF_8);
-            boolean cut = container == Container.TABLE || container == Container.LINES;
+            boolean splittable = container == Container.TABLE || container == Container.LINES;
             assertThat(UnitPlan.of(List.of(file), 10, false))
                     .as(container.name())
-                    .hasSize(cut ? 3 : 1);
+                    .hasSize(splittable ? 3 : 1);
         }
     }
 

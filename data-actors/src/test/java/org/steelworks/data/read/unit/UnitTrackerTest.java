@@ -17,78 +17,78 @@ import org.junit.jupiter.params.provider.MethodSource;
 class UnitTrackerTest {
     private static final int UNITS = 40;
 
-    private static UnitTracker book(int units) {
+    private static UnitTracker tracker(int units) {
         return new UnitTracker("me", IntStream.range(0, units).boxed().toList(), 2);
     }
 
     @Test
-    void shouldGiveEachPlaceAsMuchAsItTakesAndTheLeastBusyFirst() {
-        UnitTracker book = book(5);
-        book.open("a");
-        book.open("b");
+    void shouldFillNodesToCapacityLeastBusyFirst() {
+        UnitTracker tracker = tracker(5);
+        tracker.open("a");
+        tracker.open("b");
 
-        List<UnitTracker.Deal> deals = book.deal();
+        List<UnitTracker.Deal> assignments = tracker.assign();
 
-        assertThat(deals).extracting(UnitTracker.Deal::unit).containsExactly(0, 1, 2, 3);
-        assertThat(deals).extracting(UnitTracker.Deal::place).containsExactly("a", "b", "a", "b");
-        assertThat(deals).extracting(UnitTracker.Deal::attempt).doesNotHaveDuplicates();
-        assertThat(book.deal()).isEmpty();
-        assertThat(book.done(deals.get(1).attempt())).hasValue(1);
-        assertThat(book.deal()).extracting(UnitTracker.Deal::place).containsExactly("b");
+        assertThat(assignments).extracting(UnitTracker.Deal::unit).containsExactly(0, 1, 2, 3);
+        assertThat(assignments).extracting(UnitTracker.Deal::node).containsExactly("a", "b", "a", "b");
+        assertThat(assignments).extracting(UnitTracker.Deal::attempt).doesNotHaveDuplicates();
+        assertThat(tracker.assign()).isEmpty();
+        assertThat(tracker.done(assignments.get(1).attempt())).hasValue(1);
+        assertThat(tracker.assign()).extracting(UnitTracker.Deal::node).containsExactly("b");
     }
 
     @Test
-    void shouldGiveAReturnedUnitOnFirstAndCountNoFailure() {
-        UnitTracker book = book(4);
-        book.open("a");
-        List<UnitTracker.Deal> first = book.deal();
+    void shouldReassignReturnedUnitFirstWithoutCountingAFailure() {
+        UnitTracker tracker = tracker(4);
+        tracker.open("a");
+        List<UnitTracker.Deal> first = tracker.assign();
 
-        book.close("a");
-        book.returned(first.get(0).attempt());
-        assertThat(book.deal()).isEmpty();
-        assertThat(book.isHeldUp()).isTrue();
-        book.open("b");
+        tracker.close("a");
+        tracker.returned(first.get(0).attempt());
+        assertThat(tracker.assign()).isEmpty();
+        assertThat(tracker.isHeldUp()).isTrue();
+        tracker.open("b");
 
-        List<UnitTracker.Deal> second = book.deal();
+        List<UnitTracker.Deal> second = tracker.assign();
         assertThat(second).extracting(UnitTracker.Deal::unit).containsExactly(0, 2);
-        assertThat(book.failed(second.get(0).attempt())).hasValue(1);
+        assertThat(tracker.failed(second.get(0).attempt())).hasValue(1);
     }
 
     @Test
-    void shouldLetAFailedUnitRestAndCountItsFailures() {
-        UnitTracker book = book(1);
-        book.open("a");
+    void shouldBackOffFailedUnitAndCountItsFailures() {
+        UnitTracker tracker = tracker(1);
+        tracker.open("a");
         for (int failures = 1; failures <= 3; failures++) {
-            String attempt = book.deal().get(0).attempt();
+            String attempt = tracker.assign().get(0).attempt();
 
-            assertThat(book.failed(attempt)).hasValue(failures);
+            assertThat(tracker.failed(attempt)).hasValue(failures);
 
-            assertThat(book.deal()).isEmpty();
-            assertThat(book.isAllDone()).isFalse();
-            book.again(0);
+            assertThat(tracker.assign()).isEmpty();
+            assertThat(tracker.isAllDone()).isFalse();
+            tracker.retry(0);
         }
     }
 
     @Test
-    void shouldIgnoreWhatIsSaidOfAnAttemptThatIsNotInWork() {
-        UnitTracker book = book(1);
-        book.open("a");
-        String lost = book.deal().get(0).attempt();
-        book.returned(lost);
-        String now = book.deal().get(0).attempt();
+    void shouldIgnoreReportsFromStaleAttempts() {
+        UnitTracker tracker = tracker(1);
+        tracker.open("a");
+        String lost = tracker.assign().get(0).attempt();
+        tracker.returned(lost);
+        String current = tracker.assign().get(0).attempt();
 
-        assertThat(book.done(lost)).isEmpty();
-        assertThat(book.failed(lost)).isEmpty();
-        assertThat(book.returned(lost)).isEmpty();
-        assertThat(book.isAllDone()).isFalse();
-        assertThat(book.done(now)).hasValue(0);
-        assertThat(book.done(now)).isEmpty();
-        assertThat(book.isAllDone()).isTrue();
+        assertThat(tracker.done(lost)).isEmpty();
+        assertThat(tracker.failed(lost)).isEmpty();
+        assertThat(tracker.returned(lost)).isEmpty();
+        assertThat(tracker.isAllDone()).isFalse();
+        assertThat(tracker.done(current)).hasValue(0);
+        assertThat(tracker.done(current)).isEmpty();
+        assertThat(tracker.isAllDone()).isTrue();
     }
 
     static IntStream seeds() {
-        Integer one = Integer.getInteger("steel.seed");
-        return one == null ? IntStream.range(0, 300) : IntStream.of(one);
+        Integer fixedSeed = Integer.getInteger("steel.seed");
+        return fixedSeed == null ? IntStream.range(0, 300) : IntStream.of(fixedSeed);
     }
 
     /** Nodes join, refuse work, fail, disappear and report on reassigned units, in random order. */
@@ -96,72 +96,72 @@ class UnitTrackerTest {
     @MethodSource("seeds")
     void shouldDoEachUnitOnceWhateverNodesDo(int seed) {
         Random random = new Random(seed);
-        UnitTracker book = book(UNITS);
-        List<String> places = List.of("a", "b", "c", "d");
+        UnitTracker tracker = tracker(UNITS);
+        List<String> nodes = List.of("a", "b", "c", "d");
         Map<String, UnitTracker.Deal> working = new HashMap<>();
-        List<String> over = new ArrayList<>();
-        List<Integer> resting = new ArrayList<>();
+        List<String> endedAttempts = new ArrayList<>();
+        List<Integer> backingOff = new ArrayList<>();
         Set<Integer> done = new HashSet<>();
         Set<String> open = new HashSet<>();
-        for (int turn = 0; !book.isAllDone(); turn++) {
+        for (int turn = 0; !tracker.isAllDone(); turn++) {
             assertThat(turn).as("seed %d", seed).isLessThan(100_000);
-            String place = places.get(random.nextInt(places.size()));
+            String node = nodes.get(random.nextInt(nodes.size()));
             String attempt =
                     working.isEmpty() ? null : List.copyOf(working.keySet()).get(random.nextInt(working.size()));
             switch (random.nextInt(8)) {
                 case 0 -> {
-                    book.open(place);
-                    open.add(place);
+                    tracker.open(node);
+                    open.add(node);
                 }
                 case 1 -> {
-                    book.close(place);
-                    open.remove(place);
+                    tracker.close(node);
+                    open.remove(node);
                 }
                 case 2, 3 -> {
                     if (attempt != null) {
-                        assertThat(book.done(attempt))
+                        assertThat(tracker.done(attempt))
                                 .hasValue(working.get(attempt).unit());
                         assertThat(done.add(working.remove(attempt).unit())).isTrue();
-                        over.add(attempt);
+                        endedAttempts.add(attempt);
                     }
                 }
                 case 4 -> {
                     if (attempt != null) {
-                        resting.add(working.get(attempt).unit());
-                        assertThat(book.failed(attempt)).isPresent();
+                        backingOff.add(working.get(attempt).unit());
+                        assertThat(tracker.failed(attempt)).isPresent();
                         working.remove(attempt);
-                        over.add(attempt);
+                        endedAttempts.add(attempt);
                     }
                 }
                 case 5 -> {
                     if (attempt != null) {
-                        book.returned(attempt);
+                        tracker.returned(attempt);
                         working.remove(attempt);
-                        over.add(attempt);
+                        endedAttempts.add(attempt);
                     }
                 }
                 case 6 -> {
-                    if (!over.isEmpty()) {
-                        String ghost = over.get(random.nextInt(over.size()));
-                        assertThat(book.done(ghost)).isEmpty();
-                        assertThat(book.failed(ghost)).isEmpty();
-                        assertThat(book.returned(ghost)).isEmpty();
+                    if (!endedAttempts.isEmpty()) {
+                        String staleAttempt = endedAttempts.get(random.nextInt(endedAttempts.size()));
+                        assertThat(tracker.done(staleAttempt)).isEmpty();
+                        assertThat(tracker.failed(staleAttempt)).isEmpty();
+                        assertThat(tracker.returned(staleAttempt)).isEmpty();
                     }
                 }
                 default -> {
-                    if (!resting.isEmpty()) {
-                        book.again(resting.remove(random.nextInt(resting.size())));
+                    if (!backingOff.isEmpty()) {
+                        tracker.retry(backingOff.remove(random.nextInt(backingOff.size())));
                     }
                 }
             }
-            for (UnitTracker.Deal deal : book.deal()) {
-                assertThat(open).contains(deal.place());
-                assertThat(done).doesNotContain(deal.unit());
-                assertThat(working.values()).extracting(UnitTracker.Deal::unit).doesNotContain(deal.unit());
-                assertThat(working.put(deal.attempt(), deal)).isNull();
+            for (UnitTracker.Deal assignment : tracker.assign()) {
+                assertThat(open).contains(assignment.node());
+                assertThat(done).doesNotContain(assignment.unit());
+                assertThat(working.values()).extracting(UnitTracker.Deal::unit).doesNotContain(assignment.unit());
+                assertThat(working.put(assignment.attempt(), assignment)).isNull();
             }
-            for (String each : places) {
-                assertThat(working.values().stream().filter(d -> d.place().equals(each)))
+            for (String each : nodes) {
+                assertThat(working.values().stream().filter(d -> d.node().equals(each)))
                         .hasSizeLessThanOrEqualTo(2);
             }
         }

@@ -26,7 +26,7 @@ class PackerTest {
     };
 
     @Test
-    void shouldGoOnAcrossShards() {
+    void shouldContinueDocumentsAcrossShards() {
         Packer packer = new Packer(4, memory);
         packer.append(new int[] {1, 2, 3});
         packer.append(IntStream.rangeClosed(4, 13).toArray());
@@ -45,7 +45,7 @@ class PackerTest {
     }
 
     @Test
-    void shouldTreatTheRemainderAsTheOriginal() {
+    void shouldHandleTheRemainderLikeSteelLlm() {
         assertThat(lengths(RemainderRule.ORIGINAL_MULTIPLE, false, 100, 105)).containsExactly(100);
         assertThat(lengths(RemainderRule.ORIGINAL_MULTIPLE, false, 100, 106)).containsExactly(100, 6);
         assertThat(lengths(RemainderRule.ORIGINAL_MULTIPLE, true, 100, 150)).containsExactly(100);

@@ -9,35 +9,35 @@ import org.junit.jupiter.api.Test;
 
 class ShardHeaderTest {
     /** The header of a shard written by Steel-LLM, with 520 tokens of 32 bits. */
-    private static final String ORIGINAL = "4c4954504b44530100000000000000040802000000000000";
+    private static final String STEEL_LLM_HEADER = "4c4954504b44530100000000000000040802000000000000";
 
     @Test
-    void shouldHaveTheOriginalsBytes() throws InvalidShard {
+    void shouldMatchSteelLlmsHeader() throws InvalidShard {
         ShardHeader header = new ShardHeader(TokenType.INT32, 520);
-        assertThat(HexFormat.of().formatHex(header.encode().array())).isEqualTo(ORIGINAL);
+        assertThat(HexFormat.of().formatHex(header.encode().array())).isEqualTo(STEEL_LLM_HEADER);
         assertThat(header.fileBytes()).isEqualTo(2104);
-        assertThat(ShardHeader.decode(bytes(ORIGINAL), 2104, "f")).isEqualTo(header);
+        assertThat(ShardHeader.decode(bytes(STEEL_LLM_HEADER), 2104, "f")).isEqualTo(header);
         assertThat(header.blocks(65, "f")).isEqualTo(8);
     }
 
     @Test
-    void shouldRefuseWhatIsNoShard() {
+    void shouldRejectInvalidHeaders() {
         assertThatThrownBy(() -> ShardHeader.decode(bytes("4c49"), 2, "x.bin"))
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining("x.bin")
                 .hasMessageContaining("cut off");
-        assertThatThrownBy(() -> ShardHeader.decode(bytes(ORIGINAL.replace("4c49", "4c48")), 2104, "x.bin"))
+        assertThatThrownBy(() -> ShardHeader.decode(bytes(STEEL_LLM_HEADER.replace("4c49", "4c48")), 2104, "x.bin"))
                 .hasMessageContaining("does not begin with LITPKDS");
-        assertThatThrownBy(() -> ShardHeader.decode(bytes(ORIGINAL.replace("5301", "5302")), 2104, "x.bin"))
+        assertThatThrownBy(() -> ShardHeader.decode(bytes(STEEL_LLM_HEADER.replace("5301", "5302")), 2104, "x.bin"))
                 .hasMessageContaining("format version 2");
-        assertThatThrownBy(() -> ShardHeader.decode(bytes(ORIGINAL.replace("00040802", "00060802")), 2104, "x.bin"))
+        assertThatThrownBy(() -> ShardHeader.decode(bytes(STEEL_LLM_HEADER.replace("00040802", "00060802")), 2104, "x.bin"))
                 .hasMessageContaining("token type code 6");
-        assertThatThrownBy(() -> ShardHeader.decode(bytes(ORIGINAL), 2100, "x.bin"))
+        assertThatThrownBy(() -> ShardHeader.decode(bytes(STEEL_LLM_HEADER), 2100, "x.bin"))
                 .hasMessageContaining("promises 520 tokens")
                 .hasMessageContaining("2104 bytes")
                 .hasMessageContaining("2100")
                 .hasMessageContaining("cut off");
-        assertThatThrownBy(() -> ShardHeader.decode(bytes(ORIGINAL), 2108, "x.bin"))
+        assertThatThrownBy(() -> ShardHeader.decode(bytes(STEEL_LLM_HEADER), 2108, "x.bin"))
                 .hasMessageContaining("appended to");
         assertThatThrownBy(() ->
                         ShardHeader.decode(bytes("4c4954504b445301000000000000000400000000000000ff"), 24, "x.bin"))

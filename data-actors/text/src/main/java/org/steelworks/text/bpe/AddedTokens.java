@@ -23,7 +23,7 @@ final class AddedTokens {
     }
 
     private final List<AddedToken> tokens = new ArrayList<>();
-    private final boolean[] begins = new boolean[256];
+    private final boolean[] isFirstByte = new boolean[256];
     /** The trie's edges, from {@code 256 * node + byte} to the child node. */
     private final Int2IntHashMap children = new Int2IntHashMap(NONE);
     /** The token that ends at a node. */
@@ -31,16 +31,16 @@ final class AddedTokens {
 
     private int nodes = 1;
 
-    /** @param inNormalized whether to match the tokens' normalized form */
-    AddedTokens(List<AddedToken> tokens, boolean inNormalized) {
+    /** @param matchNormalized whether to match the tokens' normalized form */
+    AddedTokens(List<AddedToken> tokens, boolean matchNormalized) {
         for (AddedToken token : tokens) {
             byte[] content = token.content().getBytes(StandardCharsets.UTF_8);
-            add(token, inNormalized ? CanonicalComposition.of(content, 0, content.length) : content);
+            add(token, matchNormalized ? CanonicalComposition.of(content, 0, content.length) : content);
         }
     }
 
     private void add(AddedToken token, byte[] content) {
-        begins[content[0] & 0xFF] = true;
+        isFirstByte[content[0] & 0xFF] = true;
         int node = ROOT;
         for (byte next : content) {
             int edge = edge(node, next);
@@ -61,15 +61,15 @@ final class AddedTokens {
     }
 
     /** Splits {@code text[from, to)} at the added tokens, and passes the pieces to the callback. */
-    void cut(byte[] text, int from, int to, Pieces pieces) {
-        int done = from;
+    void split(byte[] text, int from, int to, Pieces pieces) {
+        int consumed = from;
         int at = tokens.isEmpty() ? to : from;
         while (at < to) {
-            if (!begins[text[at] & 0xFF]) {
+            if (!isFirstByte[text[at] & 0xFF]) {
                 at++;
                 continue;
             }
-            long match = longest(text, at, to);
+            long match = longestMatch(text, at, to);
             if (match < 0) {
                 at++;
                 continue;
@@ -82,22 +82,22 @@ final class AddedTokens {
                 continue;
             }
             if (token.leftStrip()) {
-                start = Math.max(spaceBefore(text, from, start), done);
+                start = Math.max(spaceBefore(text, from, start), consumed);
             }
             if (token.rightStrip()) {
-                stop = spaceBehind(text, stop, to);
+                stop = spaceAfter(text, stop, to);
             }
-            if (done < start) {
-                pieces.text(text, done, start);
+            if (consumed < start) {
+                pieces.text(text, consumed, start);
             }
             // A whitespace token is empty here if the previous token has already stripped it.
             if (start < stop) {
                 pieces.token(token.id());
             }
-            done = stop;
+            consumed = stop;
         }
-        if (done != to) {
-            pieces.text(text, done, to);
+        if (consumed != to) {
+            pieces.text(text, consumed, to);
         }
     }
 
@@ -105,7 +105,7 @@ final class AddedTokens {
      * Returns the longest match at {@code from}, with the token index in the high 32 bits and the end offset in the low
      * 32. Negative if there is no match.
      */
-    private long longest(byte[] text, int from, int to) {
+    private long longestMatch(byte[] text, int from, int to) {
         long found = NONE;
         int node = ROOT;
         for (int at = from; at < to; at++) {
@@ -155,7 +155,7 @@ final class AddedTokens {
         return start;
     }
 
-    private static int spaceBehind(byte[] text, int start, int to) {
+    private static int spaceAfter(byte[] text, int start, int to) {
         int end = start;
         while (end < to && CharacterClasses.at(text, end) == CharacterClasses.SPACE) {
             end += Utf8.length(text[end]);

@@ -7,16 +7,16 @@ import java.util.Arrays;
  * consecutive characters from U+0100.
  */
 public final class ByteAlphabet {
-    private static final int BEYOND_BYTES = 256;
+    private static final int FIRST_SUBSTITUTE = 256;
     private static final char[] CHARACTERS = new char[256];
-    private static final short[] BYTES = new short[2 * BEYOND_BYTES];
+    private static final short[] BYTES = new short[2 * FIRST_SUBSTITUTE];
 
     static {
         Arrays.fill(BYTES, (short) -1);
-        int beyond = BEYOND_BYTES;
+        int nextSubstitute = FIRST_SUBSTITUTE;
         for (int value = 0; value < CHARACTERS.length; value++) {
-            boolean shown = (value >= '!' && value <= '~') || (value >= 0xA1 && value != 0xAD);
-            CHARACTERS[value] = (char) (shown ? value : beyond++);
+            boolean printable = (value >= '!' && value <= '~') || (value >= 0xA1 && value != 0xAD);
+            CHARACTERS[value] = (char) (printable ? value : nextSubstitute++);
             BYTES[CHARACTERS[value]] = (short) value;
         }
     }

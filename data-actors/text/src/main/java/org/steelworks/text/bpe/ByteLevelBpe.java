@@ -22,7 +22,7 @@ public final class ByteLevelBpe {
     public static final int MAX_MERGES = MergeTable.MAX_MERGES;
 
     /** An ID buffer that grows beyond this capacity is not reused. */
-    private static final int KEPT_IDS = 1 << 16;
+    private static final int MAX_RETAINED_IDS = 1 << 16;
 
     /** Where to prepend a space to text that does not start with one. */
     public enum PrefixSpace {
@@ -43,18 +43,18 @@ public final class ByteLevelBpe {
 
     /** The matchers for added tokens, applied before and after normalization. */
     private record Search(AddedTokens asWritten, AddedTokens normalized) {
-        static Search of(List<AddedToken> added, boolean composes) {
+        static Search of(List<AddedToken> added, boolean normalizeNfc) {
             return new Search(
                     new AddedTokens(added.stream().filter(t -> !t.normalized()).toList(), false),
                     new AddedTokens(
-                            added.stream().filter(AddedToken::normalized).toList(), composes));
+                            added.stream().filter(AddedToken::normalized).toList(), normalizeNfc));
         }
     }
 
     private final Steps steps;
     private final BpeTables tables;
     private final Search all;
-    private final Search none;
+    private final Search withoutAddedTokens;
     private final Map<Integer, AddedToken> addedById = new HashMap<>();
     private final TokenTexts texts;
     private final Queue<Run> idle = new ConcurrentLinkedQueue<>();
@@ -73,12 +73,12 @@ public final class ByteLevelBpe {
         tables = BpeTables.of(vocabulary, merges, steps.wholeWords());
         texts = new TokenTexts(vocabulary);
         all = Search.of(added, steps.composes());
-        none = Search.of(List.of(), steps.composes());
+        withoutAddedTokens = Search.of(List.of(), steps.composes());
         added.forEach(token -> addedById.put(token.id(), token));
     }
 
     /** Whether the vocabulary has a token for every byte that can occur in valid UTF-8. */
-    public static boolean holdsAllBytes(Vocabulary vocabulary) {
+    public static boolean coversAllBytes(Vocabulary vocabulary) {
         for (int value = 0; value < 256; value++) {
             if (ByteAlphabet.isInText(value)
                     && vocabulary.id(Character.toString(ByteAlphabet.character((byte) value))) < 0) {
@@ -95,12 +95,12 @@ public final class ByteLevelBpe {
 
     /** Encodes a text, treating added tokens as ordinary characters. */
     public int[] encodeLiterally(String text) {
-        return encode(text, none);
+        return encode(text, withoutAddedTokens);
     }
 
     private int[] encode(String text, Search search) {
-        Run known = idle.poll();
-        Run run = known == null ? new Run() : known;
+        Run pooled = idle.poll();
+        Run run = pooled == null ? new Run() : pooled;
         int[] ids = run.encode(text.getBytes(StandardCharsets.UTF_8), search);
         idle.add(run);
         return ids;
@@ -130,7 +130,7 @@ public final class ByteLevelBpe {
         private IntArrayList ids = new IntArrayList();
 
         int[] encode(byte[] text, Search search) {
-            search.asWritten().cut(text, 0, text.length, new AddedTokens.Pieces() {
+            search.asWritten().split(text, 0, text.length, new AddedTokens.Pieces() {
                 @Override
                 public void text(byte[] piece, int from, int to) {
                     normalize(piece, from, to, search.normalized());
@@ -143,16 +143,16 @@ public final class ByteLevelBpe {
             });
             int[] found = ids.toIntArray();
             ids.clear();
-            if (ids.capacity() > KEPT_IDS) {
+            if (ids.capacity() > MAX_RETAINED_IDS) {
                 ids = new IntArrayList();
             }
             return found;
         }
 
         private void normalize(byte[] text, int from, int to, AddedTokens normalized) {
-            boolean changes = steps.composes() && CanonicalComposition.concerns(text, from, to);
+            boolean changes = steps.composes() && CanonicalComposition.mayChange(text, from, to);
             byte[] piece = changes ? CanonicalComposition.of(text, from, to) : text;
-            normalized.cut(piece, changes ? 0 : from, changes ? piece.length : to, new AddedTokens.Pieces() {
+            normalized.split(piece, changes ? 0 : from, changes ? piece.length : to, new AddedTokens.Pieces() {
                 @Override
                 public void text(byte[] plain, int start, int end) {
                     split(plain, start, end);

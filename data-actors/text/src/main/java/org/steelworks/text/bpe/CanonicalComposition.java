@@ -11,7 +11,7 @@ import java.util.Arrays;
  * block the composition of their neighbors. Takes O(n log n) time for any order of combining marks.
  */
 final class CanonicalComposition {
-    private static final VersionInfo KNOWN = VersionInfo.getInstance(9);
+    private static final VersionInfo UNICODE_9 = VersionInfo.getInstance(9);
     private static final Normalizer2 COMPOSED = Normalizer2.getNFCInstance();
     private static final Normalizer2 DECOMPOSED = Normalizer2.getNFDInstance();
 
@@ -32,7 +32,7 @@ final class CanonicalComposition {
     private CanonicalComposition() {}
 
     /** Whether the text has a character that NFC may compose, decompose or reorder. */
-    static boolean concerns(byte[] text, int from, int to) {
+    static boolean mayChange(byte[] text, int from, int to) {
         for (int at = from; at < to; at++) {
             if (CharacterClasses.mayCompose(text[at]) && CharacterClasses.composes(Utf8.codePoint(text, at))) {
                 return true;
@@ -43,27 +43,27 @@ final class CanonicalComposition {
 
     /** Returns the text in NFC. */
     static byte[] of(byte[] text, int from, int to) {
-        if (!concerns(text, from, to)) {
+        if (!mayChange(text, from, to)) {
             return Arrays.copyOfRange(text, from, to);
         }
         CanonicalComposition composition = new CanonicalComposition();
         for (int at = from; at < to; at += Utf8.length(text[at])) {
             composition.add(Utf8.codePoint(text, at));
         }
-        composition.order();
+        composition.sortMarks();
         return composition.compose();
     }
 
     private static boolean isKnown(int codePoint) {
-        return UCharacter.getAge(codePoint).compareTo(KNOWN) <= 0;
+        return UCharacter.getAge(codePoint).compareTo(UNICODE_9) <= 0;
     }
 
     private void add(int codePoint) {
-        String apart = isKnown(codePoint) ? DECOMPOSED.getDecomposition(codePoint) : null;
-        if (apart == null) {
+        String decomposition = isKnown(codePoint) ? DECOMPOSED.getDecomposition(codePoint) : null;
+        if (decomposition == null) {
             append(codePoint);
         } else {
-            apart.codePoints().forEach(this::append);
+            decomposition.codePoints().forEach(this::append);
         }
     }
 
@@ -85,7 +85,7 @@ final class CanonicalComposition {
     }
 
     /** Sorts each run of marks by class. */
-    private void order() {
+    private void sortMarks() {
         int start = 0;
         for (int end = 0; end <= count; end++) {
             if (end == count || combiningClass(points[end]) == STARTER) {
@@ -104,9 +104,9 @@ final class CanonicalComposition {
             int next = codePoint(points[i]);
             int nextClass = combiningClass(points[i]);
             // An intervening mark blocks composition unless its combining class is lower.
-            int both = starter != NONE && lastClass < nextClass ? pair(starter, next) : NONE;
-            if (both >= 0) {
-                starter = both;
+            int composite = starter != NONE && lastClass < nextClass ? pair(starter, next) : NONE;
+            if (composite >= 0) {
+                starter = composite;
             } else if (nextClass == STARTER) {
                 append(composed, starter, marks);
                 starter = next;

@@ -35,7 +35,7 @@ final class CharacterClasses {
     private static final int BLOCK = 1 << BLOCK_BITS;
 
     /** The offset in {@link #BLOCKS} of each block of code points. Identical blocks are stored once. */
-    private static final char[] PLACES = new char[CODE_POINTS >> BLOCK_BITS];
+    private static final char[] BLOCK_OFFSETS = new char[CODE_POINTS >> BLOCK_BITS];
 
     private static final byte[] BLOCKS;
 
@@ -50,18 +50,18 @@ final class CharacterClasses {
     static {
         byte[] all = read();
         byte[] blocks = new byte[CODE_POINTS];
-        Map<ByteBuffer, Integer> known = new HashMap<>();
-        for (int block = 0; block < PLACES.length; block++) {
+        Map<ByteBuffer, Integer> offsetsByContent = new HashMap<>();
+        for (int block = 0; block < BLOCK_OFFSETS.length; block++) {
             ByteBuffer content = ByteBuffer.wrap(all, block << BLOCK_BITS, BLOCK);
-            Integer place = known.get(content);
-            if (place == null) {
-                place = known.size() << BLOCK_BITS;
-                content.duplicate().get(blocks, place, BLOCK);
-                known.put(content, place);
+            Integer offset = offsetsByContent.get(content);
+            if (offset == null) {
+                offset = offsetsByContent.size() << BLOCK_BITS;
+                content.duplicate().get(blocks, offset, BLOCK);
+                offsetsByContent.put(content, offset);
             }
-            PLACES[block] = (char) (int) place;
+            BLOCK_OFFSETS[block] = (char) (int) offset;
         }
-        BLOCKS = Arrays.copyOf(blocks, known.size() << BLOCK_BITS);
+        BLOCKS = Arrays.copyOf(blocks, offsetsByContent.size() << BLOCK_BITS);
         Arrays.fill(BY_FIRST_BYTE, MIXED);
         for (int codePoint = 0; codePoint < 0x80; codePoint++) {
             BY_FIRST_BYTE[codePoint] = (byte) of(codePoint);
@@ -106,7 +106,7 @@ final class CharacterClasses {
     }
 
     private static byte entry(int codePoint) {
-        return BLOCKS[PLACES[codePoint >> BLOCK_BITS] + (codePoint & BLOCK - 1)];
+        return BLOCKS[BLOCK_OFFSETS[codePoint >> BLOCK_BITS] + (codePoint & BLOCK - 1)];
     }
 
     /**

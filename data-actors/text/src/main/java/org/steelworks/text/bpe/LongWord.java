@@ -8,7 +8,7 @@ import org.agrona.collections.IntArrayList;
  * large. Not thread-safe.
  */
 final class LongWord {
-    private static final int KEPT = 1 << 12;
+    private static final int RETAINED_CAPACITY = 1 << 12;
     private static final int END = -1;
 
     private final MergeTable merges;
@@ -21,7 +21,7 @@ final class LongWord {
     /** A min-heap of packed (rank, position) entries. An entry is stale if its position now has another rank. */
     private long[] heap = new long[0];
 
-    private int waiting;
+    private int heapSize;
 
     LongWord(MergeTable merges) {
         this.merges = merges;
@@ -31,27 +31,27 @@ final class LongWord {
     void encode(byte[] text, int from, int to, int[] byteIds, IntArrayList out) {
         int length = to - from;
         if (ids.length < length) {
-            reserve(Math.max(length, KEPT));
+            reserve(Math.max(length, RETAINED_CAPACITY));
         }
-        waiting = 0;
+        heapSize = 0;
         for (int i = 0; i < length; i++) {
             ids[i] = byteIds[text[from + i] & 0xFF];
             previous[i] = i - 1;
             next[i] = i + 1 < length ? i + 1 : END;
             setRank(i, i + 1 < length ? merges.rank(text[from + i], text[from + i + 1]) : MergeTable.NONE);
         }
-        while (waiting > 0) {
+        while (heapSize > 0) {
             long lowest = pop();
             int at = (int) lowest;
             if (ranks[at] == (int) (lowest >>> Integer.SIZE)) {
-                join(at);
+                merge(at);
             }
         }
         for (int i = 0; i != END; i = next[i]) {
             out.addInt(ids[i]);
         }
-        if (ids.length > KEPT) {
-            reserve(KEPT);
+        if (ids.length > RETAINED_CAPACITY) {
+            reserve(RETAINED_CAPACITY);
         }
     }
 
@@ -63,11 +63,11 @@ final class LongWord {
         heap = new long[length];
     }
 
-    private void join(int at) {
-        int gone = next[at];
+    private void merge(int at) {
+        int removed = next[at];
         ids[at] = merges.merged(ranks[at]);
-        ranks[gone] = MergeTable.NONE;
-        next[at] = next[gone];
+        ranks[removed] = MergeTable.NONE;
+        next[at] = next[removed];
         if (next[at] != END) {
             previous[next[at]] = at;
         }
@@ -86,10 +86,10 @@ final class LongWord {
     }
 
     private void push(long entry) {
-        if (waiting == heap.length) {
-            heap = Arrays.copyOf(heap, waiting + (waiting >> 1));
+        if (heapSize == heap.length) {
+            heap = Arrays.copyOf(heap, heapSize + (heapSize >> 1));
         }
-        int at = waiting++;
+        int at = heapSize++;
         while (at > 0 && heap[(at - 1) >> 1] > entry) {
             heap[at] = heap[(at - 1) >> 1];
             at = (at - 1) >> 1;
@@ -99,10 +99,10 @@ final class LongWord {
 
     private long pop() {
         long lowest = heap[0];
-        long entry = heap[--waiting];
+        long entry = heap[--heapSize];
         int at = 0;
-        for (int child = 1; child < waiting; child = 2 * at + 1) {
-            if (child + 1 < waiting && heap[child + 1] < heap[child]) {
+        for (int child = 1; child < heapSize; child = 2 * at + 1) {
+            if (child + 1 < heapSize && heap[child + 1] < heap[child]) {
                 child++;
             }
             if (heap[child] >= entry) {

@@ -11,8 +11,8 @@ public final class MergeList {
     /** Appends a pair written as two tokens with a space between. */
     public void add(String pair) {
         int space = pair.indexOf(' ');
-        boolean two = space >= 0 && space == pair.lastIndexOf(' ') && !pair.startsWith("#version");
-        append(pair, two ? Utf8.bytes(pair, space) : -1);
+        boolean isPair = space >= 0 && space == pair.lastIndexOf(' ') && !pair.startsWith("#version");
+        append(pair, isPair ? Utf8.bytes(pair, space) : -1);
     }
 
     /** Appends a pair. */

@@ -31,7 +31,7 @@ final class MergeTable {
 
     private static final int FILTER_BITS = 20;
 
-    private final long[] words;
+    private final long[] entries;
     private final int shift;
     /** A single-hash Bloom filter of the mergeable pairs. Most lookups miss, and the filter fits in the CPU cache. */
     private final long[] filter = new long[1 << (FILTER_BITS - 6)];
@@ -42,8 +42,8 @@ final class MergeTable {
 
     private MergeTable(int size) {
         int capacity = Integer.highestOneBit(size + (size >> 1) + 8) << 1;
-        words = new long[capacity];
-        Arrays.fill(words, FREE);
+        entries = new long[capacity];
+        Arrays.fill(entries, FREE);
         shift = Long.SIZE - Integer.numberOfTrailingZeros(capacity);
         merged = new int[size];
     }
@@ -64,7 +64,7 @@ final class MergeTable {
                         + "', is not two tokens of the vocabulary which make a third");
             }
             table.put(pair.left, pair.right, rank);
-            table.merged[rank] = pair.both;
+            table.merged[rank] = pair.mergedId;
         }
         for (int bytes = 0; bytes < table.byteRanks.length; bytes++) {
             int left = byteIds[bytes >> 8];
@@ -80,10 +80,10 @@ final class MergeTable {
         int bit = (int) ((key * HASH) >>> (Long.SIZE - FILTER_BITS));
         filter[bit >> 6] |= 1L << bit;
         int slot = (int) ((key * HASH) >>> shift);
-        while (words[slot] != FREE && words[slot] >>> RANK_BITS != key) {
-            slot = slot + 1 & words.length - 1;
+        while (entries[slot] != FREE && entries[slot] >>> RANK_BITS != key) {
+            slot = slot + 1 & entries.length - 1;
         }
-        words[slot] = key << RANK_BITS | rank;
+        entries[slot] = key << RANK_BITS | rank;
     }
 
     /** The rank of a pair of IDs, or {@link #NONE} if they cannot be merged. Lower ranks are merged first. */
@@ -95,11 +95,11 @@ final class MergeTable {
             return NONE;
         }
         int slot = (int) (hash >>> shift);
-        for (long word = words[slot]; word != FREE; word = words[slot]) {
-            if (word >>> RANK_BITS == key) {
-                return (int) word & RANK_MASK;
+        for (long entry = entries[slot]; entry != FREE; entry = entries[slot]) {
+            if (entry >>> RANK_BITS == key) {
+                return (int) entry & RANK_MASK;
             }
-            slot = slot + 1 & words.length - 1;
+            slot = slot + 1 & entries.length - 1;
         }
         return NONE;
     }
@@ -125,7 +125,7 @@ final class MergeTable {
         private byte[] joined = new byte[64];
         private int left;
         private int right;
-        private int both;
+        private int mergedId;
 
         Pair(MergeList merges, Vocabulary vocabulary) {
             this.merges = merges;
@@ -148,8 +148,8 @@ final class MergeTable {
             System.arraycopy(bytes, space + 1, joined, space - start, end - space - 1);
             left = vocabulary.id(bytes, start, space);
             right = vocabulary.id(bytes, space + 1, end);
-            both = vocabulary.id(joined, 0, end - start - 1);
-            return left >= 0 && right >= 0 && both >= 0;
+            mergedId = vocabulary.id(joined, 0, end - start - 1);
+            return left >= 0 && right >= 0 && mergedId >= 0;
         }
     }
 }

@@ -14,7 +14,7 @@ public final class PreTokens {
     /** Normalizes a text to NFC, and passes its words to the callback in order. */
     public static void of(String text, WordSplit split, Words words) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        byte[] composed = CanonicalComposition.concerns(utf8, 0, utf8.length)
+        byte[] composed = CanonicalComposition.mayChange(utf8, 0, utf8.length)
                 ? CanonicalComposition.of(utf8, 0, utf8.length)
                 : utf8;
         for (int at = 0; at < composed.length; ) {

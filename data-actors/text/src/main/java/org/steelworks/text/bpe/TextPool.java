@@ -30,21 +30,21 @@ public final class TextPool {
     }
 
     /** The string at this index. */
-    public String text(int number) {
-        int start = start(number);
-        return new String(bytes, start, ends[number] - start, StandardCharsets.UTF_8);
+    public String text(int index) {
+        int start = start(index);
+        return new String(bytes, start, ends[index] - start, StandardCharsets.UTF_8);
     }
 
     byte[] bytes() {
         return bytes;
     }
 
-    int start(int number) {
-        return end(number - 1);
+    int start(int index) {
+        return end(index - 1);
     }
 
-    int end(int number) {
-        return number < 0 ? 0 : ends[number];
+    int end(int index) {
+        return index < 0 ? 0 : ends[index];
     }
 
     /** Releases unused capacity. */

@@ -8,22 +8,22 @@ import java.util.Arrays;
 final class TokenTexts {
     private final Vocabulary vocabulary;
     /** The vocabulary index of each ID, or {@link Vocabulary#NONE} for an unused ID. */
-    private final int[] numbers;
+    private final int[] indexById;
 
     TokenTexts(Vocabulary vocabulary) {
         this.vocabulary = vocabulary;
-        numbers = new int[vocabulary.largestId() + 1];
-        Arrays.fill(numbers, Vocabulary.NONE);
-        for (int number = 0; number < vocabulary.size(); number++) {
-            numbers[vocabulary.idOf(number)] = number;
+        indexById = new int[vocabulary.largestId() + 1];
+        Arrays.fill(indexById, Vocabulary.NONE);
+        for (int index = 0; index < vocabulary.size(); index++) {
+            indexById[vocabulary.idOf(index)] = index;
         }
     }
 
     /** Appends the bytes of a token. Unknown IDs are ignored. */
     void append(int id, ByteArrayOutputStream into) {
-        int number = id < numbers.length ? numbers[id] : Vocabulary.NONE;
-        if (number >= 0) {
-            append(vocabulary.text(number), into);
+        int index = id < indexById.length ? indexById[id] : Vocabulary.NONE;
+        if (index >= 0) {
+            append(vocabulary.text(index), into);
         }
     }
 
@@ -32,15 +32,15 @@ final class TokenTexts {
      * as UTF-8.
      */
     static void append(String text, ByteArrayOutputStream into) {
-        byte[] shown = new byte[text.length()];
-        for (int i = 0; i < shown.length; i++) {
+        byte[] decoded = new byte[text.length()];
+        for (int i = 0; i < decoded.length; i++) {
             int value = ByteAlphabet.value(text.charAt(i));
             if (value < 0) {
                 into.writeBytes(text.getBytes(StandardCharsets.UTF_8));
                 return;
             }
-            shown[i] = (byte) value;
+            decoded[i] = (byte) value;
         }
-        into.writeBytes(shown);
+        into.writeBytes(decoded);
     }
 }

@@ -56,20 +56,20 @@ final class Utf8 {
     static String lossy(byte[] bytes, int length) {
         StringBuilder text = new StringBuilder(length);
         for (int at = 0; at < length; ) {
-            int whole = length(bytes[at]);
-            int valid = valid(bytes, at, Math.min(length, at + whole));
-            if (valid == whole) {
+            int fullLength = length(bytes[at]);
+            int validLength = validLength(bytes, at, Math.min(length, at + fullLength));
+            if (validLength == fullLength) {
                 text.appendCodePoint(codePoint(bytes, at));
             } else {
                 text.append('\uFFFD');
             }
-            at += Math.max(1, valid);
+            at += Math.max(1, validLength);
         }
         return text.toString();
     }
 
     /** The length of the valid, possibly incomplete sequence at {@code at}, or 0 for an invalid lead byte. */
-    private static int valid(byte[] bytes, int at, int to) {
+    private static int validLength(byte[] bytes, int at, int to) {
         int first = bytes[at] & 0xFF;
         if (first < 0x80) {
             return 1;

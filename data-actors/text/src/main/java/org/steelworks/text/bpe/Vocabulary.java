@@ -22,12 +22,12 @@ public final class Vocabulary {
         if (slots[slot] != 0) {
             ids[slots[slot] - 1] = id;
         } else {
-            int number = texts.add(text);
-            if (number == ids.length) {
-                ids = Arrays.copyOf(ids, number + (number >> 1));
+            int index = texts.add(text);
+            if (index == ids.length) {
+                ids = Arrays.copyOf(ids, index + (index >> 1));
             }
-            ids[number] = id;
-            slots[slot] = number + 1;
+            ids[index] = id;
+            slots[slot] = index + 1;
             if (2 * texts.size() > slots.length) {
                 rehash(2 * slots.length);
             }
@@ -58,18 +58,18 @@ public final class Vocabulary {
     }
 
     int id(byte[] utf8, int from, int to) {
-        int number = slots[slot(utf8, from, to)] - 1;
-        return number < 0 ? NONE : ids[number];
+        int index = slots[slot(utf8, from, to)] - 1;
+        return index < 0 ? NONE : ids[index];
     }
 
     /** The token at this index, in insertion order. */
-    public String text(int number) {
-        return texts.text(number);
+    public String text(int index) {
+        return texts.text(index);
     }
 
     /** The ID of the token at this index. */
-    public int idOf(int number) {
-        return ids[number];
+    public int idOf(int index) {
+        return ids[index];
     }
 
     private int slot(byte[] utf8, int from, int to) {
@@ -81,18 +81,18 @@ public final class Vocabulary {
         return slot;
     }
 
-    private boolean isAt(int number, byte[] utf8, int from, int to) {
-        return Arrays.equals(texts.bytes(), texts.start(number), texts.end(number), utf8, from, to);
+    private boolean isAt(int index, byte[] utf8, int from, int to) {
+        return Arrays.equals(texts.bytes(), texts.start(index), texts.end(index), utf8, from, to);
     }
 
     private void rehash(int capacity) {
         slots = new int[capacity];
-        for (int number = 0; number < texts.size(); number++) {
-            int slot = hash(texts.bytes(), texts.start(number), texts.end(number), capacity);
+        for (int index = 0; index < texts.size(); index++) {
+            int slot = hash(texts.bytes(), texts.start(index), texts.end(index), capacity);
             while (slots[slot] != 0) {
                 slot = slot + 1 & capacity - 1;
             }
-            slots[slot] = number + 1;
+            slots[slot] = index + 1;
         }
     }
 

@@ -18,7 +18,7 @@ final class WordEncoder {
     /** The rank of the pair at positions i and i + 1. */
     private final int[] ranks = new int[SHORT_WORD];
 
-    private byte[] shown = new byte[64];
+    private byte[] mappedWord = new byte[64];
 
     WordEncoder(BpeTables tables) {
         this.tables = tables;
@@ -32,37 +32,37 @@ final class WordEncoder {
             out.addInt(tables.byteIds()[text[from] & 0xFF]);
             return;
         }
-        boolean kept = to - from <= WordCache.LONGEST_WORD;
-        if (kept && cache.find(text, from, to, out)) {
+        boolean cacheable = to - from <= WordCache.MAX_WORD_BYTES;
+        if (cacheable && cache.find(text, from, to, out)) {
             return;
         }
         int before = out.size();
-        int whole = tables.wholeWords() ? whole(text, from, to) : Vocabulary.NONE;
-        if (whole >= 0) {
-            out.addInt(whole);
+        int wholeWordId = tables.ignoreMerges() ? wholeWordId(text, from, to) : Vocabulary.NONE;
+        if (wholeWordId >= 0) {
+            out.addInt(wholeWordId);
         } else if (to - from <= SHORT_WORD) {
-            join(text, from, to - from, out);
+            merge(text, from, to - from, out);
         } else {
             longWord.encode(text, from, to, tables.byteIds(), out);
         }
-        if (kept) {
-            cache.keep(out, before);
+        if (cacheable) {
+            cache.store(out, before);
         }
     }
 
     /** The ID of the token that equals the whole word, or {@link Vocabulary#NONE}. */
-    private int whole(byte[] text, int from, int to) {
-        if (shown.length < 2 * (to - from)) {
-            shown = new byte[4 * (to - from)];
+    private int wholeWordId(byte[] text, int from, int to) {
+        if (mappedWord.length < 2 * (to - from)) {
+            mappedWord = new byte[4 * (to - from)];
         }
         int end = 0;
         for (int i = from; i < to; i++) {
-            end = Utf8.put(ByteAlphabet.character(text[i]), shown, end);
+            end = Utf8.put(ByteAlphabet.character(text[i]), mappedWord, end);
         }
-        return tables.vocabulary().id(shown, 0, end);
+        return tables.vocabulary().id(mappedWord, 0, end);
     }
 
-    private void join(byte[] text, int from, int length, IntArrayList out) {
+    private void merge(byte[] text, int from, int length, IntArrayList out) {
         for (int i = 0; i < length; i++) {
             ids[i] = tables.byteIds()[text[from + i] & 0xFF];
         }
@@ -70,7 +70,7 @@ final class WordEncoder {
             ranks[i - 1] = merges.rank(text[from + i - 1], text[from + i]);
         }
         int count = length;
-        for (int at = lowest(count); at >= 0; at = lowest(count)) {
+        for (int at = bestPair(count); at >= 0; at = bestPair(count)) {
             ids[at] = merges.merged(ranks[at]);
             System.arraycopy(ids, at + 2, ids, at + 1, count - at - 2);
             System.arraycopy(ranks, at + 1, ranks, at, count - at - 2);
@@ -88,7 +88,7 @@ final class WordEncoder {
     }
 
     /** The position of the leftmost lowest-ranked pair, or -1 if no pair can be merged. */
-    private int lowest(int count) {
+    private int bestPair(int count) {
         int at = -1;
         int best = MergeTable.NONE;
         for (int i = 0; i < count - 1; i++) {

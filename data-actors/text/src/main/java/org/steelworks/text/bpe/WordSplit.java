@@ -21,11 +21,11 @@ public enum WordSplit {
     private static final byte LONG_S_SECOND = (byte) 0xBF;
 
     private final String pattern;
-    private final int digits;
+    private final int maxDigits;
 
-    WordSplit(String pattern, int digits) {
+    WordSplit(String pattern, int maxDigits) {
         this.pattern = pattern;
-        this.digits = digits;
+        this.maxDigits = maxDigits;
     }
 
     private static String pattern(String numbers) {
@@ -101,25 +101,25 @@ public enum WordSplit {
      * Returns the end of a contraction such as {@code 's}, or -1. When ignoring case, the long s (U+017F) also matches
      * s.
      */
-    private static int contraction(byte[] text, int from, int to, boolean anyCase) {
+    private static int contraction(byte[] text, int from, int to, boolean ignoreCase) {
         if (from + 1 == to) {
             return -1;
         }
-        byte second = lower(text[from + 1], anyCase);
+        byte second = lower(text[from + 1], ignoreCase);
         if (second == 's' || second == 't' || second == 'm' || second == 'd') {
             return from + 2;
         }
         if (from + 2 == to) {
             return -1;
         }
-        byte third = lower(text[from + 2], anyCase);
+        byte third = lower(text[from + 2], ignoreCase);
         boolean pair = (third == 'e' && (second == 'r' || second == 'v')) || (third == 'l' && second == 'l');
-        boolean longS = anyCase && text[from + 1] == LONG_S_FIRST && text[from + 2] == LONG_S_SECOND;
+        boolean longS = ignoreCase && text[from + 1] == LONG_S_FIRST && text[from + 2] == LONG_S_SECOND;
         return pair || longS ? from + 3 : -1;
     }
 
-    private static byte lower(byte letter, boolean anyCase) {
-        return anyCase && letter >= 'A' && letter <= 'Z' ? (byte) (letter + 32) : letter;
+    private static byte lower(byte letter, boolean ignoreCase) {
+        return ignoreCase && letter >= 'A' && letter <= 'Z' ? (byte) (letter + 32) : letter;
     }
 
     private static int run(int kind, byte[] text, int from, int to) {
@@ -132,7 +132,7 @@ public enum WordSplit {
 
     private int numbers(byte[] text, int from, int to) {
         int end = from;
-        for (int i = 0; i < digits && end < to && CharacterClasses.at(text, end) == NUMBER; i++) {
+        for (int i = 0; i < maxDigits && end < to && CharacterClasses.at(text, end) == NUMBER; i++) {
             end += Utf8.length(text[end]);
         }
         return end;
@@ -151,23 +151,23 @@ public enum WordSplit {
     }
 
     /**
-     * Matches a whitespace run. If {@code lineEndsCount} is set, the match ends after the run's last line break, if
+     * Matches a whitespace run. If {@code splitAtLineEnd} is set, the match ends after the run's last line break, if
      * any. Otherwise the last character is left for the next word, unless the run ends the text or has only one
      * character.
      */
-    private static int spaces(byte[] text, int from, int to, boolean lineEndsCount) {
+    private static int spaces(byte[] text, int from, int to, boolean splitAtLineEnd) {
         int end = from;
         int last = from;
-        int behindLineEnd = -1;
+        int afterLineEnd = -1;
         while (end < to && CharacterClasses.at(text, end) == SPACE) {
             last = end;
             end += Utf8.length(text[end]);
             if (isLineEnd(text[last])) {
-                behindLineEnd = end;
+                afterLineEnd = end;
             }
         }
-        if (lineEndsCount && behindLineEnd > 0) {
-            return behindLineEnd;
+        if (splitAtLineEnd && afterLineEnd > 0) {
+            return afterLineEnd;
         }
         return end == to || last == from ? end : last;
     }

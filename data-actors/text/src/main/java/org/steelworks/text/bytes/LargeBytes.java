@@ -101,8 +101,8 @@ public final class LargeBytes {
     /** Reads a long at any offset, aligned or not. */
     public long getLong(long at) {
         ByteBuffer segment = segments[(int) (at >>> bits)];
-        int place = (int) (at & (1L << bits) - 1);
-        return place <= segment.limit() - Long.BYTES ? segment.getLong(place) : acrossSegments(at);
+        int segmentOffset = (int) (at & (1L << bits) - 1);
+        return segmentOffset <= segment.limit() - Long.BYTES ? segment.getLong(segmentOffset) : acrossSegments(at);
     }
 
     private long acrossSegments(long at) {
@@ -120,10 +120,10 @@ public final class LargeBytes {
      */
     public void addFloats(long at, float[] sums) {
         ByteBuffer segment = segments[(int) (at >>> bits)];
-        int place = (int) (at & (1L << bits) - 1);
-        if ((long) sums.length * Float.BYTES <= segment.limit() - place) {
+        int segmentOffset = (int) (at & (1L << bits) - 1);
+        if ((long) sums.length * Float.BYTES <= segment.limit() - segmentOffset) {
             for (int i = 0; i < sums.length; i++) {
-                sums[i] += segment.getFloat(place + i * Float.BYTES);
+                sums[i] += segment.getFloat(segmentOffset + i * Float.BYTES);
             }
         } else {
             for (int i = 0; i < sums.length; i++) {

@@ -27,12 +27,12 @@ public final class CallScanner {
     }
 
     private final List<CallSyntax> syntaxes;
-    private final int mostCalls;
+    private final int maxCalls;
     private final Listener listener;
     /** Confirmed text that has not been emitted yet. */
     private final StringBuilder ready = new StringBuilder();
     /** Buffered whitespace, which is dropped if a call follows. */
-    private final StringBuilder blanks = new StringBuilder();
+    private final StringBuilder pendingWhitespace = new StringBuilder();
     /** A possible call, buffered from its opening tag. */
     private final StringBuilder held = new StringBuilder();
 
@@ -54,12 +54,12 @@ public final class CallScanner {
     /**
      * @param formats the call formats that the model may use
      * @param names the names of the callable functions
-     * @param mostCalls the maximum number of calls. All later output is dropped
+     * @param maxCalls the maximum number of calls. All later output is dropped
      */
-    public CallScanner(List<CallFormat> formats, Set<String> names, int mostCalls, Listener listener) {
+    public CallScanner(List<CallFormat> formats, Set<String> names, int maxCalls, Listener listener) {
         this.syntaxes =
                 formats.stream().map(format -> new CallSyntax(format, names)).toList();
-        this.mostCalls = mostCalls;
+        this.maxCalls = maxCalls;
         this.listener = listener;
     }
 
@@ -69,7 +69,7 @@ public final class CallScanner {
 
     /** Whether the maximum number of calls has been reached. */
     public boolean isFull() {
-        return calls >= mostCalls;
+        return calls >= maxCalls;
     }
 
     /** Reads the next piece of the answer. */
@@ -98,7 +98,7 @@ public final class CallScanner {
 
     private void accept(char next) {
         if (held.isEmpty() && Character.isWhitespace(next)) {
-            blanks.append(next);
+            pendingWhitespace.append(next);
             return;
         }
         held.append(next);
@@ -178,7 +178,7 @@ public final class CallScanner {
             return;
         }
         flush();
-        blanks.setLength(0);
+        pendingWhitespace.setLength(0);
         held.setLength(0);
         state = State.TEXT;
         afterCall = true;
@@ -197,8 +197,8 @@ public final class CallScanner {
     }
 
     private void release() {
-        ready.append(afterCall && !hasText ? "" : blanks).append(held, hiddenLength(), held.length());
-        blanks.setLength(0);
+        ready.append(afterCall && !hasText ? "" : pendingWhitespace).append(held, hiddenLength(), held.length());
+        pendingWhitespace.setLength(0);
         held.setLength(0);
         state = State.TEXT;
         hasText = true;

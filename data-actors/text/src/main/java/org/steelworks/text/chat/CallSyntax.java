@@ -41,17 +41,17 @@ final class CallSyntax {
         String name = isObject
                 ? "()"
                 : names.stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
-                        + loosely(format.beforeArguments());
+                        + lenientPattern(format.beforeArguments());
         String head = SPACE + name + SPACE + "\\{";
         int shared = format.terminator().length();
-        String opening = loosely(format.opening());
+        String opening = lenientPattern(format.opening());
         first = Pattern.compile(opening + head);
-        next = Pattern.compile("(?:" + loosely(format.separator().substring(shared)) + "|" + opening + ")" + head);
-        terminator = Pattern.compile(loosely(format.terminator()));
-        last = Pattern.compile(loosely(format.closing().substring(shared)));
+        next = Pattern.compile("(?:" + lenientPattern(format.separator().substring(shared)) + "|" + opening + ")" + head);
+        terminator = Pattern.compile(lenientPattern(format.terminator()));
+        last = Pattern.compile(lenientPattern(format.closing().substring(shared)));
     }
 
-    private static String loosely(String part) {
+    private static String lenientPattern(String part) {
         return Stream.of(part, CallFormat.withoutId(part))
                 .distinct()
                 .map(text -> Stream.of(text.split("\\s+|(?<=[>\\]])"))

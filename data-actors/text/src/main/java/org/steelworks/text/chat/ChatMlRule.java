@@ -33,15 +33,15 @@ public final class ChatMlRule {
      * format.
      */
     public static Optional<ChatTemplate> decide(OwnTemplate template) {
-        if (template.program().asksForTime()) {
+        if (template.program().usesTime()) {
             return Optional.empty();
         }
         try {
             ChatTemplate format = new ChatTemplate(system(render(template, CONVERSATIONS.get(0))));
             return Optional.of(format)
-                    .filter(known -> CONVERSATIONS.stream().allMatch(conversation -> render(template, conversation)
-                            .equals(known.prompt(conversation))))
-                    .filter(known -> addsNothing(template, known));
+                    .filter(candidate -> CONVERSATIONS.stream().allMatch(conversation -> render(template, conversation)
+                            .equals(candidate.prompt(conversation))))
+                    .filter(candidate -> addsNothing(template, candidate));
         } catch (RefusedConversation | UnknownConstruct e) {
             return Optional.empty();
         }
@@ -54,7 +54,7 @@ public final class ChatMlRule {
         ArrayNode tools = JsonNodeFactory.instance.arrayNode();
         tools.addObject().put("type", "function").putObject("function").put("name", "probe_tool");
         String ignored = format.prompt(plain);
-        String withTools = template.write(new ChatRequest(plain, tools, Map.of()), true, OwnTemplate.ANY_DAY)
+        String withTools = template.write(new ChatRequest(plain, tools, Map.of()), true, OwnTemplate.FIXED_DATE)
                 .toString();
         return render(template, List.of(USER, plain.get(1).withReasoning("Hm.")))
                         .equals(ignored)
@@ -64,13 +64,13 @@ public final class ChatMlRule {
     }
 
     private static String render(OwnTemplate template, List<ChatMessage> conversation) {
-        return template.write(conversation, true, OwnTemplate.ANY_DAY).toString();
+        return template.write(conversation, true, OwnTemplate.FIXED_DATE).toString();
     }
 
     /** Extracts the default system message from a rendered conversation, or returns null if there is none. */
-    private static String system(String written) {
+    private static String system(String rendered) {
         String begin = ChatTemplate.START + "system\n";
-        int end = written.indexOf(ChatTemplate.END);
-        return written.startsWith(begin) && end > 0 ? written.substring(begin.length(), end) : null;
+        int end = rendered.indexOf(ChatTemplate.END);
+        return rendered.startsWith(begin) && end > 0 ? rendered.substring(begin.length(), end) : null;
     }
 }

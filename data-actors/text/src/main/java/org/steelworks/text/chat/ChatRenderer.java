@@ -36,7 +36,7 @@ public final class ChatRenderer {
             special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
         }
         this.tokens = new SpelledTokens(special, ordinaryTokens);
-        String afterAnswer = template.behindAnswer();
+        String afterAnswer = template.afterAnswer();
         this.closing = MarkedText.of(
                 afterAnswer.isEmpty() && template.beforeAnswer().startsWith(ChatTemplate.END + "\n")
                         ? ChatTemplate.END + "\n"
@@ -79,7 +79,7 @@ public final class ChatRenderer {
      * Renders an adapted request with the fixed training date, as a generation prompt or as a complete conversation.
      */
     public MarkedText forTraining(ChatRequest adapted, boolean isPrompt) {
-        MarkedText text = template.write(adapted, isPrompt, OwnTemplate.ANY_DAY);
+        MarkedText text = template.write(adapted, isPrompt, OwnTemplate.FIXED_DATE);
         return isPrompt || closing.length() == 0 ? text : text.plus(closing);
     }
 }

@@ -38,12 +38,12 @@ public record ChatTemplate(String system) {
      */
     public List<ChatMessage> withSystem(List<ChatMessage> conversation, JsonNode tools) {
         List<ChatMessage> messages = new ArrayList<>(conversation);
-        boolean hasOwn = !messages.isEmpty() && messages.get(0).role().equals("system");
-        if (!hasOwn && (system != null || tools != null)) {
+        boolean hasSystem = !messages.isEmpty() && messages.get(0).role().equals("system");
+        if (!hasSystem && (system != null || tools != null)) {
             messages.add(0, new ChatMessage("system", system == null ? "" : system));
         }
         if (tools != null) {
-            messages.set(0, ToolText.after(messages.get(0), tools));
+            messages.set(0, ToolText.appendTo(messages.get(0), tools));
         }
         return messages;
     }

@@ -19,7 +19,7 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
 public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
 
     /** The fixed date for probes and training, so that samples do not depend on the current day. */
-    public static final LocalDateTime ANY_DAY = LocalDateTime.of(2000, 1, 1, 0, 0);
+    public static final LocalDateTime FIXED_DATE = LocalDateTime.of(2000, 1, 1, 0, 0);
 
     private static final ChatMessage USER = new ChatMessage("user", "One?");
     private static final ChatMessage ASSISTANT = new ChatMessage("assistant", "Two.");
@@ -34,34 +34,34 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
      * @throws UnknownConstruct if the template uses an unsupported Jinja feature
      */
     public static OwnTemplate of(String template, Map<String, String> tokens) {
-        OwnTemplate own = new OwnTemplate(JinjaTemplate.of(template), tokens);
+        OwnTemplate parsed = new OwnTemplate(JinjaTemplate.of(template), tokens);
         for (List<ChatMessage> conversation : List.of(
                 List.of(USER), List.of(new ChatMessage("system", "Be brief."), USER), List.of(USER, ASSISTANT, USER))) {
             try {
-                own.write(conversation, true, ANY_DAY);
+                parsed.write(conversation, true, FIXED_DATE);
             } catch (RefusedConversation e) {
                 // A template may reject system messages, for example. That is reported when a request contains one.
             }
         }
-        return own;
+        return parsed;
     }
 
     /**
      * Renders a conversation in the model's format.
      *
-     * @param isPrompt whether to add the generation prompt
+     * @param addGenerationPrompt whether to add the generation prompt
      * @param now the current time, for templates that print the date
      * @throws RefusedConversation if the template rejects the conversation
      */
-    public MarkedText write(List<ChatMessage> conversation, boolean isPrompt, LocalDateTime now) {
-        return write(new ChatRequest(conversation), isPrompt, now);
+    public MarkedText write(List<ChatMessage> conversation, boolean addGenerationPrompt, LocalDateTime now) {
+        return write(new ChatRequest(conversation), addGenerationPrompt, now);
     }
 
     /**
      * Renders a conversation with tools and options. All their strings, including object keys, are marked as message
      * text.
      */
-    public MarkedText write(ChatRequest request, boolean isPrompt, LocalDateTime now) {
+    public MarkedText write(ChatRequest request, boolean addGenerationPrompt, LocalDateTime now) {
         List<Map<String, Object>> messages = new ArrayList<>();
         for (ChatMessage message : request.messages()) {
             messages.add(TemplateValues.message(message, messages.size()));
@@ -70,7 +70,7 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
         request.options().forEach((name, value) -> values.put(name, TemplateValues.json(value, MarkedText.MESSAGE)));
         values.putAll(tokens);
         values.put("messages", messages);
-        values.put("add_generation_prompt", isPrompt);
+        values.put("add_generation_prompt", addGenerationPrompt);
         values.put("tools", TemplateValues.json(request.tools(), MessagePart.TOOLS));
         values.put("documents", null);
         return program.render(values, now);
@@ -79,26 +79,26 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
     /** Whether an option changes the prompt of a simple question. */
     public boolean reactsTo(Map<String, JsonNode> options) {
         return !options.isEmpty()
-                && !write(new ChatRequest(List.of(USER), null, options), true, ANY_DAY)
-                        .equals(write(List.of(USER), true, ANY_DAY));
+                && !write(new ChatRequest(List.of(USER), null, options), true, FIXED_DATE)
+                        .equals(write(List.of(USER), true, FIXED_DATE));
     }
 
     /** The generation prompt that the template appends, or empty if it rejects the probe question. */
     public String beforeAnswer() {
         try {
-            String asked = write(List.of(USER), false, ANY_DAY).toString();
-            String prompt = write(List.of(USER), true, ANY_DAY).toString();
-            return prompt.startsWith(asked) ? prompt.substring(asked.length()) : "";
+            String withoutPrompt = write(List.of(USER), false, FIXED_DATE).toString();
+            String prompt = write(List.of(USER), true, FIXED_DATE).toString();
+            return prompt.startsWith(withoutPrompt) ? prompt.substring(withoutPrompt.length()) : "";
         } catch (RefusedConversation e) {
             return "";
         }
     }
 
     /** The text that the template writes after an answer, or empty if it rejects the probe conversation. */
-    public String behindAnswer() {
+    public String afterAnswer() {
         try {
-            MarkedText written = write(List.of(USER, ASSISTANT), false, ANY_DAY);
-            return written.toString().substring(written.endOfMessages());
+            MarkedText rendered = write(List.of(USER, ASSISTANT), false, FIXED_DATE);
+            return rendered.toString().substring(rendered.endOfMessages());
         } catch (RefusedConversation e) {
             return "";
         }

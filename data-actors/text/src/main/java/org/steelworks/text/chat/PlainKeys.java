@@ -21,12 +21,12 @@ public final class PlainKeys {
     /** Indexes the fields of an object. Any other JSON value has no keys. */
     public static PlainKeys of(JsonNode object) {
         PlainKeys keys = new PlainKeys();
-        object.fields().forEachRemaining(field -> keys.values.putIfAbsent(plain(field.getKey()), field.getValue()));
+        object.fields().forEachRemaining(field -> keys.values.putIfAbsent(normalize(field.getKey()), field.getValue()));
         return keys;
     }
 
     /** Normalizes a name: {@code " System Prompt"} becomes {@code system_prompt}. */
-    public static String plain(String name) {
+    public static String normalize(String name) {
         return NFKC.normalize(name)
                 .replace("\uFEFF", "")
                 .strip()

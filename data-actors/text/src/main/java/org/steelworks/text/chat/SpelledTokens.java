@@ -25,7 +25,7 @@ public final class SpelledTokens {
      */
     public record Piece(boolean isLiteral, String text) {}
 
-    private final Pattern any;
+    private final Pattern tokenPattern;
     private final Set<String> special;
 
     /** @param special the strings of the special tokens */
@@ -43,19 +43,19 @@ public final class SpelledTokens {
                 .filter(token -> !token.isEmpty())
                 .toList();
         // The longest token wins if several start at the same position.
-        any = Pattern.compile(
+        tokenPattern = Pattern.compile(
                 tokens.isEmpty()
                         ? "(?!)"
                         : tokens.stream()
                                 .sorted(Comparator.comparing(String::length).reversed())
                                 .map(Pattern::quote)
-                                .collect(Collectors.joining("|", beginning(tokens) + "(?:", ")")));
+                                .collect(Collectors.joining("|", firstCharLookahead(tokens) + "(?:", ")")));
     }
 
     /**
      * A lookahead for the tokens' first characters. It rejects most positions quickly, even with thousands of tokens.
      */
-    private static String beginning(Collection<String> tokens) {
+    private static String firstCharLookahead(Collection<String> tokens) {
         return tokens.stream()
                 .map(token -> String.format(Locale.ROOT, "\\x{%x}", token.codePointAt(0)))
                 .distinct()
@@ -63,19 +63,19 @@ public final class SpelledTokens {
     }
 
     /** Whether the text contains any of the token strings. */
-    public boolean areIn(String text) {
-        return any.matcher(text).find();
+    public boolean occurIn(String text) {
+        return tokenPattern.matcher(text).find();
     }
 
     /**
      * Splits a text for encoding. If a message contains a special-token string, the span between the surrounding real
      * tokens becomes a literal piece. Otherwise the text stays in one piece.
      */
-    public List<Piece> cut(MarkedText text) {
+    public List<Piece> split(MarkedText text) {
         String all = text.toString();
         List<Piece> pieces = new ArrayList<>();
-        Matcher token = any.matcher(all);
-        int done = 0;
+        Matcher token = tokenPattern.matcher(all);
+        int emitted = 0;
         int from = 0;
         boolean isLiteral = false;
         int at = 0;
@@ -86,15 +86,15 @@ public final class SpelledTokens {
                 continue;
             }
             if (isLiteral) {
-                add(pieces, false, all.substring(done, from));
+                add(pieces, false, all.substring(emitted, from));
                 add(pieces, true, all.substring(from, token.start()));
-                done = token.start();
+                emitted = token.start();
                 isLiteral = false;
             }
             at = token.end();
             from = at;
         }
-        add(pieces, false, all.substring(done, isLiteral ? from : all.length()));
+        add(pieces, false, all.substring(emitted, isLiteral ? from : all.length()));
         add(pieces, true, isLiteral ? all.substring(from) : "");
         return pieces;
     }
@@ -107,7 +107,7 @@ public final class SpelledTokens {
 
     /** The special token at the start of a text, ignoring whitespace, or empty if there is none. */
     public String first(String text) {
-        Matcher token = any.matcher(text);
+        Matcher token = tokenPattern.matcher(text);
         while (token.find()) {
             if (special.contains(token.group())) {
                 return text.substring(0, token.start()).isBlank() ? token.group() : "";
@@ -119,7 +119,7 @@ public final class SpelledTokens {
     /** The special tokens that the template wrote between two positions of a text. */
     public List<MatchResult> ofTemplate(MarkedText text, int from, int to) {
         List<MatchResult> found = new ArrayList<>();
-        Matcher token = any.matcher(text.toString()).region(from, to);
+        Matcher token = tokenPattern.matcher(text.toString()).region(from, to);
         while (token.find()) {
             if (!text.hasMessage(token.start(), token.end()) && special.contains(token.group())) {
                 found.add(token.toMatchResult());

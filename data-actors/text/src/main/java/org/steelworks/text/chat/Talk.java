@@ -31,7 +31,7 @@ public record Talk(List<ChatMessage> messages, JsonNode tools, Form form) {
     }
 
     /** Returns a copy with other messages. */
-    public Talk with(List<ChatMessage> others) {
-        return new Talk(others, tools, form);
+    public Talk with(List<ChatMessage> newMessages) {
+        return new Talk(newMessages, tools, form);
     }
 }

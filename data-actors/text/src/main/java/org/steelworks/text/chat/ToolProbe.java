@@ -76,7 +76,7 @@ final class ToolProbe {
 
     Optional<CallFormat> format(ToolCall call) {
         String twice = called(call, call);
-        return format(twice).or(() -> format(called(call)).filter(one -> twice.isEmpty() || one.isObject()));
+        return format(twice).or(() -> format(called(call)).filter(single -> twice.isEmpty() || single.isObject()));
     }
 
     /** Extracts the call format by comparing the rendering with that of an ordinary answer. */
@@ -111,16 +111,16 @@ final class ToolProbe {
         Map<String, Object> values = new HashMap<>(template.tokens());
         values.put("messages", TemplateValues.json(messages, MarkedText.TEMPLATE));
         values.put("tools", TemplateValues.json(tools, MarkedText.TEMPLATE));
-        return format(unlessRefused(() -> template.program().render(values, OwnTemplate.ANY_DAY)));
+        return format(unlessRefused(() -> template.program().render(values, OwnTemplate.FIXED_DATE)));
     }
 
     private String called(ToolCall... calls) {
         return render(tools, QUESTION, new ChatMessage("assistant", "", List.of(calls)));
     }
 
-    private String render(JsonNode given, ChatMessage... messages) {
+    private String render(JsonNode toolDefinitions, ChatMessage... messages) {
         return unlessRefused(
-                () -> template.write(new ChatRequest(List.of(messages), given, Map.of()), false, OwnTemplate.ANY_DAY));
+                () -> template.write(new ChatRequest(List.of(messages), toolDefinitions, Map.of()), false, OwnTemplate.FIXED_DATE));
     }
 
     /** Empty if the template refuses the messages. */

@@ -105,11 +105,11 @@ public final class ToolSupport {
     }
 
     /** The format of earlier calls in a prompt, or empty if it cannot be parsed. */
-    public Optional<CallFormat> calling() {
+    public Optional<CallFormat> primaryFormat() {
         return formats.stream().findFirst();
     }
 
-    /** All formats in which the model may write calls, starting with {@link #calling}. */
+    /** All formats in which the model may write calls, starting with {@link #primaryFormat}. */
     public List<CallFormat> formats() {
         return List.copyOf(formats);
     }
@@ -142,7 +142,7 @@ public final class ToolSupport {
         messages.set(
                 0,
                 first.role().equals("system")
-                        ? ToolText.after(first, request.tools())
+                        ? ToolText.appendTo(first, request.tools())
                         : first.withContent(ToolText.of(request.tools()) + "\n\n" + first.content()));
         return new ChatRequest(messages, null, request.options());
     }

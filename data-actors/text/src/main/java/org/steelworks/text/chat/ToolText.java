@@ -11,9 +11,9 @@ final class ToolText {
      *
      * @param tools usually a JSON array
      */
-    static ChatMessage after(ChatMessage system, JsonNode tools) {
-        String said = system.content();
-        return new ChatMessage(system.role(), said + (said.isEmpty() ? "" : "\n\n") + of(tools));
+    static ChatMessage appendTo(ChatMessage system, JsonNode tools) {
+        String content = system.content();
+        return new ChatMessage(system.role(), content + (content.isEmpty() ? "" : "\n\n") + of(tools));
     }
 
     /** The description of the tools, and of how to call one. */

@@ -95,16 +95,16 @@ public final class Turns {
     }
 
     /** Whether a field with this normalized name usually holds a question, an answer or messages. */
-    public static boolean isKnown(String plainName) {
-        return LISTS.contains(plainName) || QUESTIONS.contains(plainName) || ANSWERS.contains(plainName);
+    public static boolean isKnown(String normalizedName) {
+        return LISTS.contains(normalizedName) || QUESTIONS.contains(normalizedName) || ANSWERS.contains(normalizedName);
     }
 
     private void system(PlainKeys record) {
         String system = text(record.first(SYSTEMS));
         JsonNode tools = record.first(TOOLS);
-        String named =
+        String toolsText =
                 tools == null ? "" : tools.isTextual() ? tools.textValue() : tools.isEmpty() ? "" : tools.toString();
-        add("system", system + (system.isBlank() || named.isBlank() ? "" : "\n\n") + named);
+        add("system", system + (system.isBlank() || toolsText.isBlank() ? "" : "\n\n") + toolsText);
     }
 
     /** Adds the user turn. An Alpaca record's input is appended to its instruction. */
@@ -116,9 +116,9 @@ public final class Turns {
             }
             return;
         }
-        String asked = text(question);
-        String with = text(input);
-        add("user", asked + (asked.isBlank() || with.isBlank() ? "" : "\n") + with);
+        String questionText = text(question);
+        String inputText = text(input);
+        add("user", questionText + (questionText.isBlank() || inputText.isBlank() ? "" : "\n") + inputText);
     }
 
     /** Adds a field that holds either the text of one turn or a list of messages. */
@@ -147,26 +147,26 @@ public final class Turns {
             add("user", text(list));
             return;
         }
-        int number = 0;
+        int index = 0;
         for (JsonNode item : list) {
             if (item.isArray()) {
                 // A [question, answer] pair, as used in history fields.
                 all(item);
             } else if (item.isObject()) {
-                message(PlainKeys.of(item), number);
+                message(PlainKeys.of(item), index);
             } else {
-                add(number % 2 == 0 ? "user" : "assistant", text(item));
+                add(index % 2 == 0 ? "user" : "assistant", text(item));
             }
-            number++;
+            index++;
         }
     }
 
-    private void message(PlainKeys item, int number) {
+    private void message(PlainKeys item, int index) {
         JsonNode role = item.first(ROLES);
         JsonNode content = item.first(CONTENTS);
         if (role != null || content != null) {
             String speaker = role == null ? "" : role(text(role));
-            add(speaker.isEmpty() ? number % 2 == 0 ? "user" : "assistant" : speaker, text(content));
+            add(speaker.isEmpty() ? index % 2 == 0 ? "user" : "assistant" : speaker, text(content));
             return;
         }
         question(item.first(QUESTIONS), item.first(INPUTS));
@@ -174,8 +174,8 @@ public final class Turns {
     }
 
     /** Maps a speaker name to system, user, assistant or tool. Other names are only normalized. */
-    public static String role(String named) {
-        String plain = PlainKeys.plain(named).replace('\n', ' ').replaceFirst("[.:。]+$", "");
+    public static String role(String name) {
+        String plain = PlainKeys.normalize(name).replace('\n', ' ').replaceFirst("[.:。]+$", "");
         return SPEAKERS.entrySet().stream()
                 .filter(speaker -> speaker.getValue().contains(plain))
                 .map(Map.Entry::getKey)
@@ -198,12 +198,12 @@ public final class Turns {
             return value.textValue();
         }
         if (value.isArray()) {
-            StringBuilder all = new StringBuilder();
+            StringBuilder joined = new StringBuilder();
             for (JsonNode part : value) {
                 String text = text(part);
-                all.append(all.isEmpty() || text.isEmpty() ? "" : "\n").append(text);
+                joined.append(joined.isEmpty() || text.isEmpty() ? "" : "\n").append(text);
             }
-            return all.toString();
+            return joined.toString();
         }
         return value.isObject() ? text(PlainKeys.of(value).first(CONTENTS)) : value.asText();
     }

@@ -15,15 +15,15 @@ public final class WrongTurn extends RuntimeException {
         TWO_ANSWERS("two answers in a row"),
         OTHER_PROMPT("chosen and rejected have different prompts");
 
-        private final String words;
+        private final String description;
 
-        Cause(String words) {
-            this.words = words;
+        Cause(String description) {
+            this.description = description;
         }
 
         /** The human-readable description. */
-        public String words() {
-            return words;
+        public String description() {
+            return description;
         }
     }
 

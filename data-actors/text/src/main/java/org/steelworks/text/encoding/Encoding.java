@@ -87,32 +87,32 @@ public enum Encoding {
             }
         }
         try {
-            Charset asked = Charset.forName(name.strip());
+            Charset requested = Charset.forName(name.strip());
             for (Encoding encoding : values()) {
-                if (encoding.charset.equals(asked)) {
+                if (encoding.charset.equals(requested)) {
                     return encoding;
                 }
             }
             // Otherwise use a superset from the same family.
-            if (GB18030.charset.contains(asked) && asked.name().startsWith("GB")) {
+            if (GB18030.charset.contains(requested) && requested.name().startsWith("GB")) {
                 return GB18030;
             }
-            if (asked.name().startsWith("Big5") || asked.name().equals("x-windows-950")) {
+            if (requested.name().startsWith("Big5") || requested.name().equals("x-windows-950")) {
                 return BIG5;
             }
-            if (asked.name().equals("Shift_JIS")) {
+            if (requested.name().equals("Shift_JIS")) {
                 return SHIFT_JIS;
             }
-            if (asked.name().equals("EUC-KR")) {
+            if (requested.name().equals("EUC-KR")) {
                 return EUC_KR;
             }
-            if (asked.name().equals("ISO-8859-9")) {
+            if (requested.name().equals("ISO-8859-9")) {
                 return WINDOWS_1254;
             }
-            if (asked.name().equals("TIS-620") || asked.name().equals("x-iso-8859-11")) {
+            if (requested.name().equals("TIS-620") || requested.name().equals("x-iso-8859-11")) {
                 return WINDOWS_874;
             }
-            if (asked.equals(StandardCharsets.ISO_8859_1) || asked.equals(StandardCharsets.US_ASCII)) {
+            if (requested.equals(StandardCharsets.ISO_8859_1) || requested.equals(StandardCharsets.US_ASCII)) {
                 return WINDOWS_1252;
             }
         } catch (IllegalCharsetNameException | UnsupportedCharsetException e) {

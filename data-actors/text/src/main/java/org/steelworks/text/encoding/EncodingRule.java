@@ -12,20 +12,20 @@ import java.util.Set;
  */
 public final class EncodingRule {
     /** The minimum share of common characters among the non-ASCII ones. Ordinary prose reaches 0.7 or more. */
-    private static final double LIKELY = 0.55;
+    private static final double MIN_SCORE = 0.55;
     /** The minimum lead of the best candidate over the second. Wrong encodings score up to 0.2. */
-    private static final double AHEAD = 0.2;
+    private static final double MIN_MARGIN = 0.2;
     /** A text still counts as UTF-8 if it has at least this many valid multi-byte sequences per invalid one. */
-    private static final int SOUND_PER_BROKEN = 20;
+    private static final int VALID_PER_INVALID = 20;
 
     /** A mostly ASCII text counts as UTF-8 if it has at least this many bytes per invalid sequence. */
-    private static final int BYTES_PER_BROKEN = 200;
+    private static final int BYTES_PER_INVALID = 200;
 
     /**
      * No other encoding produces this many valid sequences in a row. Later invalid bytes are corruption, for example
      * from a damaged compressed file.
      */
-    private static final int SOUND_FOR_CERTAIN = 100;
+    private static final int CONCLUSIVE_SEQUENCES = 100;
 
     private static final Set<Encoding> WIDE = EnumSet.of(Encoding.UTF_16LE, Encoding.UTF_16BE);
 
@@ -51,18 +51,18 @@ public final class EncodingRule {
 
     /** @param sample bytes that start at a character boundary. They may end in the middle of a character */
     public static Decision decide(byte[] sample) {
-        if (begins(sample, 0xEF, 0xBB, 0xBF)) {
+        if (startsWith(sample, 0xEF, 0xBB, 0xBF)) {
             return Decision.certain(Encoding.UTF_8);
         }
-        if (begins(sample, 0xFF, 0xFE)) {
+        if (startsWith(sample, 0xFF, 0xFE)) {
             return Decision.certain(Encoding.UTF_16LE);
         }
-        if (begins(sample, 0xFE, 0xFF)) {
+        if (startsWith(sample, 0xFE, 0xFF)) {
             return Decision.certain(Encoding.UTF_16BE);
         }
         boolean zeros = hasZero(sample);
         Utf8Count utf8 = Utf8Count.of(sample);
-        if (utf8.first() >= SOUND_FOR_CERTAIN || (!zeros && utf8.broken() * SOUND_PER_BROKEN <= utf8.sound())) {
+        if (utf8.leadingValid() >= CONCLUSIVE_SEQUENCES || (!zeros && utf8.invalid() * VALID_PER_INVALID <= utf8.valid())) {
             return Decision.certain(Encoding.UTF_8);
         }
         List<Scored> scored = new ArrayList<>();
@@ -74,23 +74,23 @@ public final class EncodingRule {
         }
         scored.sort(Comparator.comparingDouble(Scored::score).reversed());
         Scored best = scored.get(0);
-        if (best.score() >= LIKELY && best.score() >= scored.get(1).score() + AHEAD) {
+        if (best.score() >= MIN_SCORE && best.score() >= scored.get(1).score() + MIN_MARGIN) {
             return Decision.certain(best.encoding());
         }
-        if (!zeros && utf8.broken() * BYTES_PER_BROKEN <= sample.length) {
+        if (!zeros && utf8.invalid() * BYTES_PER_INVALID <= sample.length) {
             // Records with invalid bytes are quarantined individually, and the rest of the file is read.
             return Decision.certain(Encoding.UTF_8);
         }
         return new Decision(
                 null,
                 scored.stream()
-                        .filter(each -> each.score() > LIKELY / 2)
+                        .filter(each -> each.score() > MIN_SCORE / 2)
                         .limit(3)
                         .map(Scored::encoding)
                         .toList());
     }
 
-    private static boolean begins(byte[] sample, int... mark) {
+    private static boolean startsWith(byte[] sample, int... mark) {
         if (sample.length < mark.length) {
             return false;
         }

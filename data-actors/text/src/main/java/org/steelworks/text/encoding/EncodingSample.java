@@ -7,7 +7,7 @@ import java.io.InputStream;
 public final class EncodingSample {
     private static final int BLOCK = 1 << 16;
     /** The scan limit. English text can be long before its first curly quote. */
-    private static final long LOOKED_AT = 16L << 20;
+    private static final long MAX_SCAN_BYTES = 16L << 20;
 
     private EncodingSample() {}
 
@@ -21,7 +21,7 @@ public final class EncodingSample {
         while (isAscii(block)) {
             block = text.readNBytes(BLOCK);
             read += block.length;
-            if (block.length == 0 || read > LOOKED_AT) {
+            if (block.length == 0 || read > MAX_SCAN_BYTES) {
                 return first;
             }
         }

@@ -10,7 +10,7 @@ import org.steelworks.text.Unicode13;
  */
 final class Everyday {
     /** The weight of an undecodable character, relative to a valid one. */
-    private static final int BROKEN = 10;
+    private static final int INVALID_WEIGHT = 10;
 
     /** The most frequent characters of modern Chinese prose. */
     private static final String HAN =
@@ -45,25 +45,25 @@ final class Everyday {
         String text = new String(sample, 0, usable, encoding.charset());
         // The sample may end within a character.
         int end = text.endsWith("\uFFFD") ? text.length() - 1 : text.length();
-        int all = 0;
-        int good = 0;
+        int total = 0;
+        int common = 0;
         for (int i = 0; i < end; i++) {
             char c = text.charAt(i);
             if (c == '\uFFFD') {
-                all += BROKEN;
+                total += INVALID_WEIGHT;
             } else if (c >= 0x80 || isWide(encoding)) {
-                all++;
-                good += is(encoding, text, i) ? 1 : 0;
+                total++;
+                common += isCommon(encoding, text, i) ? 1 : 0;
             }
         }
-        return all == 0 ? 0 : (double) good / all;
+        return total == 0 ? 0 : (double) common / total;
     }
 
     private static boolean isWide(Encoding encoding) {
         return encoding == Encoding.UTF_16LE || encoding == Encoding.UTF_16BE;
     }
 
-    private static boolean is(Encoding encoding, String text, int at) {
+    private static boolean isCommon(Encoding encoding, String text, int at) {
         char c = text.charAt(at);
         return switch (encoding) {
             case UTF_16LE, UTF_16BE ->

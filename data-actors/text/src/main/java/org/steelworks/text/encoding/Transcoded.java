@@ -14,15 +14,15 @@ import java.nio.charset.StandardCharsets;
  * detect the error in the right record. Not thread-safe.
  */
 public final class Transcoded extends InputStream {
-    private static final byte BROKEN = (byte) 0xFF;
+    private static final byte INVALID_BYTE = (byte) 0xFF;
     private static final int BUFFER = 1 << 15;
 
     private final InputStream in;
     private final CharsetDecoder decoder;
     private final CharsetEncoder encoder = StandardCharsets.UTF_8.newEncoder();
-    private final ByteBuffer packed = ByteBuffer.allocate(BUFFER).limit(0);
+    private final ByteBuffer input = ByteBuffer.allocate(BUFFER).limit(0);
     private final CharBuffer characters = CharBuffer.allocate(BUFFER);
-    private final ByteBuffer ready = ByteBuffer.allocate(4 * BUFFER).limit(0);
+    private final ByteBuffer output = ByteBuffer.allocate(4 * BUFFER).limit(0);
     private boolean ended;
 
     private Transcoded(InputStream in, Encoding encoding) {
@@ -37,7 +37,7 @@ public final class Transcoded extends InputStream {
 
     @Override
     public int read() throws IOException {
-        return ready.hasRemaining() || fill() ? ready.get() & 0xFF : -1;
+        return output.hasRemaining() || fill() ? output.get() & 0xFF : -1;
     }
 
     @Override
@@ -45,17 +45,17 @@ public final class Transcoded extends InputStream {
         if (length == 0) {
             return 0;
         }
-        if (!ready.hasRemaining() && !fill()) {
+        if (!output.hasRemaining() && !fill()) {
             return -1;
         }
-        int read = Math.min(length, ready.remaining());
-        ready.get(into, from, read);
+        int read = Math.min(length, output.remaining());
+        output.get(into, from, read);
         return read;
     }
 
     @Override
     public int available() {
-        return ready.remaining();
+        return output.remaining();
     }
 
     @Override
@@ -64,32 +64,32 @@ public final class Transcoded extends InputStream {
     }
 
     private boolean fill() throws IOException {
-        ready.clear();
-        while (ready.position() == 0 && !(ended && !packed.hasRemaining())) {
+        output.clear();
+        while (output.position() == 0 && !(ended && !input.hasRemaining())) {
             readMore();
-            CoderResult result = decoder.decode(packed, characters, ended);
+            CoderResult result = decoder.decode(input, characters, ended);
             characters.flip();
-            encoder.encode(characters, ready, false);
+            encoder.encode(characters, output, false);
             characters.compact();
             if (result.isError()) {
-                packed.position(packed.position() + result.length());
-                ready.put(BROKEN);
-            } else if (ended && result.isUnderflow() && packed.hasRemaining()) {
-                packed.position(packed.limit());
-                ready.put(BROKEN);
+                input.position(input.position() + result.length());
+                output.put(INVALID_BYTE);
+            } else if (ended && result.isUnderflow() && input.hasRemaining()) {
+                input.position(input.limit());
+                output.put(INVALID_BYTE);
             }
         }
-        ready.flip();
-        return ready.hasRemaining();
+        output.flip();
+        return output.hasRemaining();
     }
 
     private void readMore() throws IOException {
-        packed.compact();
-        if (!ended && packed.hasRemaining()) {
-            int read = in.read(packed.array(), packed.position(), packed.remaining());
+        input.compact();
+        if (!ended && input.hasRemaining()) {
+            int read = in.read(input.array(), input.position(), input.remaining());
             ended = read < 0;
-            packed.position(packed.position() + Math.max(0, read));
+            input.position(input.position() + Math.max(0, read));
         }
-        packed.flip();
+        input.flip();
     }
 }

@@ -6,7 +6,7 @@ package org.steelworks.text.fasttext;
  */
 interface Choice {
     /** The log probability that represents no prediction. */
-    float NOTHING = Float.NEGATIVE_INFINITY;
+    float LOG_ZERO = Float.NEGATIVE_INFINITY;
 
     /**
      * The top prediction.
@@ -15,7 +15,7 @@ interface Choice {
      * @param logarithm the natural logarithm of its probability
      */
     record Best(int label, float logarithm) {
-        static final Best NONE = new Best(-1, NOTHING);
+        static final Best NONE = new Best(-1, LOG_ZERO);
     }
 
     /** Returns the most likely label. The last one wins on ties. */
@@ -31,7 +31,7 @@ interface Choice {
     }
 
     /** @throws IllegalStateException if the dot product is NaN */
-    static float checked(float product) {
+    static float requireNotNaN(float product) {
         if (Float.isNaN(product)) {
             throw new IllegalStateException("the fastText model's numbers are not finite: train it again");
         }

@@ -11,22 +11,22 @@ record DenseRows(LargeBytes floats, long count, int dimension) implements Rows {
     static DenseRows read(FileCursor file) throws IOException {
         long count = file.int64();
         long dimension = file.int64();
-        long fit = file.left() / Float.BYTES;
-        if (count < 1 || dimension < 1 || dimension > Math.min(fit, Integer.MAX_VALUE) || count > fit / dimension) {
+        long availableFloats = file.remaining() / Float.BYTES;
+        if (count < 1 || dimension < 1 || dimension > Math.min(availableFloats, Integer.MAX_VALUE) || count > availableFloats / dimension) {
             throw InvalidFastTextModel.damaged(
-                    "a matrix of " + count + " rows of " + dimension + " in " + file.left() + " bytes");
+                    "a matrix of " + count + " rows of " + dimension + " in " + file.remaining() + " bytes");
         }
         return new DenseRows(file.part(count * dimension * Float.BYTES), count, (int) dimension);
     }
 
     @Override
     public void addTo(float[] sums, int row) {
-        floats.addFloats(place(row), sums);
+        floats.addFloats(offset(row), sums);
     }
 
     @Override
     public float dot(float[] vector, int row) {
-        long at = place(row);
+        long at = offset(row);
         float sum = 0;
         for (int i = 0; i < dimension; i++) {
             sum += floats.getFloat(at + (long) i * Float.BYTES) * vector[i];
@@ -34,7 +34,7 @@ record DenseRows(LargeBytes floats, long count, int dimension) implements Rows {
         return sum;
     }
 
-    private long place(int row) {
+    private long offset(int row) {
         return (long) row * dimension * Float.BYTES;
     }
 }

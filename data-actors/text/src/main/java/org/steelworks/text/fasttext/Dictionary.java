@@ -13,10 +13,10 @@ final class Dictionary {
     static final int UNKNOWN = -1;
 
     /** The size of an entry with an empty string: terminator, count and type. */
-    private static final int SHORTEST_ENTRY = 1 + Long.BYTES + 1;
+    private static final int MIN_ENTRY_BYTES = 1 + Long.BYTES + 1;
 
-    private static final int LONGEST_ENTRY = 1 << 24;
-    private static final double LOAD = 0.7;
+    private static final int MAX_ENTRY_BYTES = 1 << 24;
+    private static final double LOAD_FACTOR = 0.7;
     /** The heap cost of a word: its file offset and its share of the hash table. */
     private static final int WORD_HEAP_BYTES = 14;
 
@@ -41,31 +41,31 @@ final class Dictionary {
         file = cursor.all();
         this.words = words;
         starts = new long[words + labels];
-        table = new int[(int) Math.ceil(starts.length / LOAD)];
+        table = new int[(int) Math.ceil(starts.length / LOAD_FACTOR)];
         Arrays.fill(table, UNKNOWN);
         this.labels = new String[labels];
         labelCounts = new long[labels];
         kept = pruned ? new Int2IntHashMap(UNKNOWN) : null;
     }
 
-    /** @param mostMemory the maximum heap use, in bytes */
-    static Dictionary read(FileCursor cursor, ModelSettings settings, long mostMemory) throws InvalidFastTextModel {
+    /** @param maxMemory the maximum heap use, in bytes */
+    static Dictionary read(FileCursor cursor, ModelSettings settings, long maxMemory) throws InvalidFastTextModel {
         int size = cursor.int32();
         int words = cursor.int32();
         int labels = cursor.int32();
         cursor.int64(); // tokens of the training text
         long kept = cursor.int64();
-        if (words < 0 || labels < 1 || size != (long) words + labels || size > cursor.left() / SHORTEST_ENTRY) {
+        if (words < 0 || labels < 1 || size != (long) words + labels || size > cursor.remaining() / MIN_ENTRY_BYTES) {
             throw InvalidFastTextModel.damaged(
-                    size + " entries, " + words + " words and " + labels + " labels in " + cursor.left() + " bytes");
+                    size + " entries, " + words + " words and " + labels + " labels in " + cursor.remaining() + " bytes");
         }
-        if (kept < -1 || kept > cursor.left() / (2 * Integer.BYTES)) {
-            throw InvalidFastTextModel.damaged(kept + " n-grams in " + cursor.left() + " bytes");
+        if (kept < -1 || kept > cursor.remaining() / (2 * Integer.BYTES)) {
+            throw InvalidFastTextModel.damaged(kept + " n-grams in " + cursor.remaining() + " bytes");
         }
         long memory =
                 (long) WORD_HEAP_BYTES * size + (long) LABEL_HEAP_BYTES * labels + KEPT_HEAP_BYTES * Math.max(0, kept);
-        if (memory > mostMemory) {
-            throw new InvalidFastTextModel("its dictionary takes " + (memory >> 20) + " MiB, and " + (mostMemory >> 20)
+        if (memory > maxMemory) {
+            throw new InvalidFastTextModel("its dictionary takes " + (memory >> 20) + " MiB, and " + (maxMemory >> 20)
                     + " MiB of heap are free for it; give more with -Xmx");
         }
         Dictionary dictionary = new Dictionary(cursor, words, labels, kept >= 0);
@@ -76,7 +76,7 @@ final class Dictionary {
 
     private void readEntries(FileCursor cursor) throws InvalidFastTextModel {
         byte[] text = new byte[64];
-        long counted = 0;
+        long totalCount = 0;
         for (int i = 0; i < starts.length; i++) {
             starts[i] = cursor.position();
             int length = 0;
@@ -84,13 +84,13 @@ final class Dictionary {
                 if (length == text.length) {
                     text = Arrays.copyOf(text, 2 * length);
                 }
-                if (length == LONGEST_ENTRY) {
-                    throw InvalidFastTextModel.damaged("entry " + i + " is longer than " + LONGEST_ENTRY + " bytes");
+                if (length == MAX_ENTRY_BYTES) {
+                    throw InvalidFastTextModel.damaged("entry " + i + " is longer than " + MAX_ENTRY_BYTES + " bytes");
                 }
                 text[length++] = b;
             }
             // The last duplicate wins, as in fastText.
-            table[place(text, 0, length, Fnv1a.of(text, 0, length))] = i;
+            table[slot(text, 0, length, Fnv1a.of(text, 0, length))] = i;
             long count = cursor.int64();
             boolean isLabel = i >= words;
             if (cursor.int8() != (isLabel ? 1 : 0)) {
@@ -99,8 +99,8 @@ final class Dictionary {
             if (isLabel) {
                 labels[i - words] = new String(text, 0, length, StandardCharsets.UTF_8);
                 labelCounts[i - words] = count;
-                counted += count;
-                if (count < 0 || counted >= TreeChoice.NO_COUNT) {
+                totalCount += count;
+                if (count < 0 || totalCount >= TreeChoice.NO_COUNT) {
                     throw InvalidFastTextModel.damaged(
                             "label " + labels[i - words] + " was counted " + count + " times");
                 }
@@ -128,16 +128,16 @@ final class Dictionary {
 
     /** The index of a word or label, or {@link #UNKNOWN}. */
     int find(byte[] text, int from, int to, int hash) {
-        return table[place(text, from, to, hash)];
+        return table[slot(text, from, to, hash)];
     }
 
     /** The table slot that holds the string, or the free slot where it would be inserted. */
-    private int place(byte[] text, int from, int to, int hash) {
-        int place = Integer.remainderUnsigned(hash, table.length);
-        while (table[place] != UNKNOWN && !matches(starts[table[place]], text, from, to)) {
-            place = place + 1 == table.length ? 0 : place + 1;
+    private int slot(byte[] text, int from, int to, int hash) {
+        int slot = Integer.remainderUnsigned(hash, table.length);
+        while (table[slot] != UNKNOWN && !matches(starts[table[slot]], text, from, to)) {
+            slot = slot + 1 == table.length ? 0 : slot + 1;
         }
-        return place;
+        return slot;
     }
 
     private boolean matches(long start, byte[] text, int from, int to) {
@@ -163,14 +163,14 @@ final class Dictionary {
         return labels.length;
     }
 
-    /** @param number the zero-based index among the labels */
-    String label(int number) {
-        return labels[number];
+    /** @param index the zero-based index among the labels */
+    String label(int index) {
+        return labels[index];
     }
 
     /** The label's frequency in the training data. */
-    long labelCount(int number) {
-        return labelCounts[number];
+    long labelCount(int index) {
+        return labelCounts[index];
     }
 
     /** Whether n-grams were pruned, which is only valid in quantized models. */

@@ -21,12 +21,12 @@ final class FileCursor {
     }
 
     /** The number of unread bytes. */
-    long left() {
+    long remaining() {
         return bytes.size() - next;
     }
 
     byte int8() throws InvalidFastTextModel {
-        need(1);
+        require(1);
         return bytes.getByte(next++);
     }
 
@@ -39,7 +39,7 @@ final class FileCursor {
     }
 
     private long number(int length) throws InvalidFastTextModel {
-        need(length);
+        require(length);
         long value = 0;
         for (int i = length - 1; i >= 0; i--) {
             value = value << 8 | (bytes.getByte(next + i) & 0xFF);
@@ -49,12 +49,12 @@ final class FileCursor {
     }
 
     /** Reads a one-byte C++ bool. */
-    boolean truth() throws InvalidFastTextModel {
+    boolean bool() throws InvalidFastTextModel {
         return int8() != 0;
     }
 
     float[] floats(long count) throws InvalidFastTextModel {
-        need(Math.multiplyExact(count, Float.BYTES));
+        require(Math.multiplyExact(count, Float.BYTES));
         float[] floats = new float[Math.toIntExact(count)];
         for (int i = 0; i < floats.length; i++) {
             floats[i] = Float.intBitsToFloat(int32());
@@ -64,7 +64,7 @@ final class FileCursor {
 
     /** Maps the next {@code size} bytes, and advances past them. */
     LargeBytes part(long size) throws IOException {
-        need(size);
+        require(size);
         LargeBytes part = LargeBytes.map(file, next, size);
         next += size;
         return part;
@@ -75,8 +75,8 @@ final class FileCursor {
         return bytes;
     }
 
-    private void need(long count) throws InvalidFastTextModel {
-        if (count < 0 || count > left()) {
+    private void require(long count) throws InvalidFastTextModel {
+        if (count < 0 || count > remaining()) {
             throw new InvalidFastTextModel("it is cut off: it has " + bytes.size() + " bytes, and " + count
                     + " were expected from byte " + next + " on; copy it again");
         }

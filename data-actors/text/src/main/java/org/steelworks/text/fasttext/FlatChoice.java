@@ -6,7 +6,7 @@ package org.steelworks.text.fasttext;
  */
 final class FlatChoice implements Choice {
     private static final int STEPS = 512;
-    private static final float MOST = 8;
+    private static final float MAX_LOGIT = 8;
 
     private final Rows rows;
     private final int labels;
@@ -26,7 +26,7 @@ final class FlatChoice implements Choice {
     static FlatChoice sigmoid(Rows rows, int labels) {
         float[] table = new float[STEPS + 1];
         for (int i = 0; i <= STEPS; i++) {
-            float x = 2 * MOST * i / STEPS - MOST;
+            float x = 2 * MAX_LOGIT * i / STEPS - MAX_LOGIT;
             table[i] = (float) (1.0 / (1.0 + Choice.exponential(-x)));
         }
         return new FlatChoice(rows, labels, table);
@@ -36,7 +36,7 @@ final class FlatChoice implements Choice {
     public Best of(float[] average) {
         float[] probabilities = new float[labels];
         for (int i = 0; i < labels; i++) {
-            probabilities[i] = Choice.checked(rows.dot(average, i));
+            probabilities[i] = Choice.requireNotNaN(rows.dot(average, i));
         }
         if (sigmoid == null) {
             softmax(probabilities);
@@ -47,9 +47,9 @@ final class FlatChoice implements Choice {
         }
         Best best = Best.NONE;
         for (int i = 0; i < labels; i++) {
-            float logarithm = Choice.logarithm(probabilities[i]);
-            if (logarithm >= best.logarithm()) {
-                best = new Best(i, logarithm);
+            float logProbability = Choice.logarithm(probabilities[i]);
+            if (logProbability >= best.logarithm()) {
+                best = new Best(i, logProbability);
             }
         }
         return best;
@@ -71,9 +71,9 @@ final class FlatChoice implements Choice {
     }
 
     private float sigmoid(float x) {
-        if (x < -MOST) {
+        if (x < -MAX_LOGIT) {
             return 0;
         }
-        return x > MOST ? 1 : sigmoid[(int) ((x + MOST) * STEPS / MOST / 2)];
+        return x > MAX_LOGIT ? 1 : sigmoid[(int) ((x + MAX_LOGIT) * STEPS / MAX_LOGIT / 2)];
     }
 }

@@ -8,7 +8,7 @@ public final class InvalidFastTextModel extends IOException {
         super(message);
     }
 
-    static InvalidFastTextModel damaged(String why) {
-        return new InvalidFastTextModel("it is damaged: " + why + "; copy it again");
+    static InvalidFastTextModel damaged(String reason) {
+        return new InvalidFastTextModel("it is damaged: " + reason + "; copy it again");
     }
 }

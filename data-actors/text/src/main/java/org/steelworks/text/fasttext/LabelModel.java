@@ -19,13 +19,13 @@ public final class LabelModel {
     private final ModelSettings settings;
     private final Dictionary dictionary;
     private final Rows input;
-    private final Choice choice;
+    private final Choice outputLayer;
 
-    private LabelModel(ModelSettings settings, Dictionary dictionary, Rows input, Choice choice) {
+    private LabelModel(ModelSettings settings, Dictionary dictionary, Rows input, Choice outputLayer) {
         this.settings = settings;
         this.dictionary = dictionary;
         this.input = input;
-        this.choice = choice;
+        this.outputLayer = outputLayer;
     }
 
     /**
@@ -39,44 +39,44 @@ public final class LabelModel {
     /**
      * Opens a model.
      *
-     * @param mostMemory the maximum heap use of the dictionary, in bytes
+     * @param maxMemory the maximum heap use of the dictionary, in bytes
      * @throws InvalidFastTextModel if the file is corrupt or not a model. The message starts with its path
      * @throws IOException if the file cannot be read
      */
-    public static LabelModel open(Path file, long mostMemory) throws IOException {
+    public static LabelModel open(Path file, long maxMemory) throws IOException {
         try {
-            return read(new FileCursor(file), mostMemory);
+            return read(new FileCursor(file), maxMemory);
         } catch (InvalidFastTextModel e) {
             throw new InvalidFastTextModel(file + ": " + e.getMessage());
         }
     }
 
-    private static LabelModel read(FileCursor file, long mostMemory) throws IOException {
+    private static LabelModel read(FileCursor file, long maxMemory) throws IOException {
         ModelSettings settings = ModelSettings.read(file);
-        Dictionary dictionary = Dictionary.read(file, settings, mostMemory);
-        boolean compressed = file.truth();
-        Rows input = Rows.read(file, compressed);
-        if (dictionary.isPruned() && !compressed) {
+        Dictionary dictionary = Dictionary.read(file, settings, maxMemory);
+        boolean quantized = file.bool();
+        Rows input = Rows.read(file, quantized);
+        if (dictionary.isPruned() && !quantized) {
             throw new InvalidFastTextModel(
                     "it leaves out n-grams and is not compressed, as early releases wrote it; get a later one");
         }
-        boolean outputCompressed = file.truth();
-        Rows output = Rows.read(file, compressed && outputCompressed);
+        boolean outputQuantized = file.bool();
+        Rows output = Rows.read(file, quantized && outputQuantized);
         check("words and n-grams", input, settings, dictionary.rows());
         boolean isTree = settings.loss() == ModelSettings.Loss.HIERARCHICAL_SOFTMAX;
         check("labels", output, settings, dictionary.labels() - (isTree ? 1 : 0));
-        Choice choice =
+        Choice outputLayer =
                 switch (settings.loss()) {
                     case HIERARCHICAL_SOFTMAX -> new TreeChoice(output, dictionary);
                     case SOFTMAX -> FlatChoice.softmax(output, dictionary.labels());
                     case NEGATIVE_SAMPLING, ONE_VS_ALL -> FlatChoice.sigmoid(output, dictionary.labels());
                 };
-        return new LabelModel(settings, dictionary, input, choice);
+        return new LabelModel(settings, dictionary, input, outputLayer);
     }
 
-    private static void check(String what, Rows rows, ModelSettings settings, long needed) throws InvalidFastTextModel {
+    private static void check(String description, Rows rows, ModelSettings settings, long needed) throws InvalidFastTextModel {
         if (rows.count() < needed || rows.dimension() != settings.dimension()) {
-            throw InvalidFastTextModel.damaged("for " + needed + " " + what + " of dimension " + settings.dimension()
+            throw InvalidFastTextModel.damaged("for " + needed + " " + description + " of dimension " + settings.dimension()
                     + " it has " + rows.count() + " rows of " + rows.dimension());
         }
     }
@@ -102,7 +102,7 @@ public final class LabelModel {
         if (average.rows == 0) {
             return Optional.empty();
         }
-        Choice.Best best = choice.of(average.get());
+        Choice.Best best = outputLayer.of(average.get());
         return best.label() < 0
                 ? Optional.empty()
                 : Optional.of(
@@ -124,9 +124,9 @@ public final class LabelModel {
         }
 
         float[] get() {
-            float share = (float) (1.0 / rows);
+            float scale = (float) (1.0 / rows);
             for (int i = 0; i < sums.length; i++) {
-                sums[i] *= share;
+                sums[i] *= scale;
             }
             return sums;
         }

@@ -12,14 +12,14 @@ import java.util.function.IntConsumer;
 final class LineRows {
     private static final byte[] END = "</s>".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] LABEL = "__label__".getBytes(StandardCharsets.US_ASCII);
-    private static final long RUN_MULTIPLIER = 116049371;
+    private static final long WORD_NGRAM_MULTIPLIER = 116049371;
 
     private final Dictionary dictionary;
     private final ModelSettings settings;
     private final IntConsumer rows;
     private int[] hashes = new int[16];
     private int words;
-    private byte[] marked = new byte[64];
+    private byte[] bracketed = new byte[64];
 
     /** @param rows receives the row indices in the order in which fastText sums them */
     LineRows(Dictionary dictionary, ModelSettings settings, IntConsumer rows) {
@@ -57,14 +57,14 @@ final class LineRows {
     /** Emits the rows of one word, and returns whether the word ends the line. */
     private boolean word(byte[] text, int from, int to) {
         int hash = Fnv1a.of(text, from, to);
-        int number = dictionary.find(text, from, to, hash);
+        int index = dictionary.find(text, from, to, hash);
         boolean isEnd = Arrays.equals(text, from, to, END, 0, END.length);
-        if (number == Dictionary.UNKNOWN ? !isLabel(text, from, to) : number < dictionary.words()) {
-            if (number != Dictionary.UNKNOWN) {
-                rows.accept(number);
+        if (index == Dictionary.UNKNOWN ? !isLabel(text, from, to) : index < dictionary.words()) {
+            if (index != Dictionary.UNKNOWN) {
+                rows.accept(index);
             }
-            if (!isEnd && (number == Dictionary.UNKNOWN || settings.longest() > 0)) {
-                parts(text, from, to);
+            if (!isEnd && (index == Dictionary.UNKNOWN || settings.maxCharNgram() > 0)) {
+                characterNGrams(text, from, to);
             }
             if (settings.wordNgrams() > 1) {
                 if (words == hashes.length) {
@@ -81,29 +81,29 @@ final class LineRows {
     }
 
     /** Emits the character n-grams of {@code <word>}. A boundary marker alone is not an n-gram. */
-    private void parts(byte[] text, int from, int to) {
-        if (settings.longest() == 0) {
+    private void characterNGrams(byte[] text, int from, int to) {
+        if (settings.maxCharNgram() == 0) {
             return;
         }
         int length = to - from + 2;
-        if (marked.length < length) {
-            marked = new byte[length];
+        if (bracketed.length < length) {
+            bracketed = new byte[length];
         }
-        marked[0] = '<';
-        System.arraycopy(text, from, marked, 1, to - from);
-        marked[length - 1] = '>';
+        bracketed[0] = '<';
+        System.arraycopy(text, from, bracketed, 1, to - from);
+        bracketed[length - 1] = '>';
         for (int start = 0; start < length; start++) {
-            if (isContinuation(marked[start])) {
+            if (isContinuation(bracketed[start])) {
                 continue;
             }
             int hash = Fnv1a.START;
             int end = start;
-            for (int characters = 1; end < length && characters <= settings.longest(); characters++) {
+            for (int characters = 1; end < length && characters <= settings.maxCharNgram(); characters++) {
                 do {
-                    hash = Fnv1a.plus(hash, marked[end++]);
-                } while (end < length && isContinuation(marked[end]));
-                boolean mark = characters == 1 && (start == 0 || end == length);
-                if (characters >= settings.shortest() && !mark) {
+                    hash = Fnv1a.plus(hash, bracketed[end++]);
+                } while (end < length && isContinuation(bracketed[end]));
+                boolean onlyMarker = characters == 1 && (start == 0 || end == length);
+                if (characters >= settings.minCharNgram() && !onlyMarker) {
                     nGram(Integer.remainderUnsigned(hash, settings.buckets()));
                 }
             }
@@ -118,7 +118,7 @@ final class LineRows {
         for (int i = 0; i < words; i++) {
             long hash = hashes[i];
             for (int j = i + 1; j < words && j < i + settings.wordNgrams(); j++) {
-                hash = hash * RUN_MULTIPLIER + hashes[j];
+                hash = hash * WORD_NGRAM_MULTIPLIER + hashes[j];
                 nGram((int) Long.remainderUnsigned(hash, settings.buckets()));
             }
         }

@@ -12,10 +12,10 @@ import org.steelworks.text.bytes.LargeBytes;
  *
  * @param normCodes null, like {@code norms}, if the rows have no norms
  */
-record QuantizedRows(LargeBytes codes, long count, Codebook parts, LargeBytes normCodes, Codebook norms)
+record QuantizedRows(LargeBytes codes, long count, Codebook codebook, LargeBytes normCodes, Codebook norms)
         implements Rows {
     static QuantizedRows read(FileCursor file) throws IOException {
-        boolean hasNorms = file.truth();
+        boolean hasNorms = file.bool();
         long count = file.int64();
         long dimension = file.int64();
         long size = file.int32();
@@ -24,45 +24,45 @@ record QuantizedRows(LargeBytes codes, long count, Codebook parts, LargeBytes no
                     "a matrix of " + count + " rows of " + dimension + " in " + size + " bytes of codes");
         }
         LargeBytes codes = file.part(size);
-        Codebook parts = Codebook.read(file, dimension);
-        if (size / parts.pieces() != count || size % parts.pieces() != 0) {
+        Codebook codebook = Codebook.read(file, dimension);
+        if (size / codebook.subvectors() != count || size % codebook.subvectors() != 0) {
             throw InvalidFastTextModel.damaged(
-                    count + " rows of " + parts.pieces() + " pieces in " + size + " bytes of codes");
+                    count + " rows of " + codebook.subvectors() + " pieces in " + size + " bytes of codes");
         }
         return hasNorms
-                ? new QuantizedRows(codes, count, parts, file.part(count), Codebook.read(file, 1))
-                : new QuantizedRows(codes, count, parts, null, null);
+                ? new QuantizedRows(codes, count, codebook, file.part(count), Codebook.read(file, 1))
+                : new QuantizedRows(codes, count, codebook, null, null);
     }
 
     @Override
     public int dimension() {
-        return parts.dimension();
+        return codebook.dimension();
     }
 
     @Override
     public void addTo(float[] sums, int row) {
         float norm = norm(row);
-        long code = (long) row * parts.pieces();
+        long code = (long) row * codebook.subvectors();
         int at = 0;
-        for (int piece = 0; piece < parts.pieces(); piece++) {
-            int from = parts.start(piece, codes.getByte(code + piece) & 0xFF);
-            int length = parts.length(piece);
+        for (int subvector = 0; subvector < codebook.subvectors(); subvector++) {
+            int from = codebook.start(subvector, codes.getByte(code + subvector) & 0xFF);
+            int length = codebook.length(subvector);
             for (int i = 0; i < length; i++) {
-                sums[at++] += norm * parts.floats()[from + i];
+                sums[at++] += norm * codebook.floats()[from + i];
             }
         }
     }
 
     @Override
     public float dot(float[] vector, int row) {
-        long code = (long) row * parts.pieces();
+        long code = (long) row * codebook.subvectors();
         float sum = 0;
         int at = 0;
-        for (int piece = 0; piece < parts.pieces(); piece++) {
-            int from = parts.start(piece, codes.getByte(code + piece) & 0xFF);
-            int length = parts.length(piece);
+        for (int subvector = 0; subvector < codebook.subvectors(); subvector++) {
+            int from = codebook.start(subvector, codes.getByte(code + subvector) & 0xFF);
+            int length = codebook.length(subvector);
             for (int i = 0; i < length; i++) {
-                sum += vector[at++] * parts.floats()[from + i];
+                sum += vector[at++] * codebook.floats()[from + i];
             }
         }
         return sum * norm(row);

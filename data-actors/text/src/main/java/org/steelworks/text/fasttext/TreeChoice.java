@@ -42,33 +42,33 @@ final class TreeChoice implements Choice {
 
     @Override
     public Best of(float[] average) {
-        float least = Choice.logarithm(0);
+        float minScore = Choice.logarithm(0);
         Best best = Best.NONE;
         int[] nodes = new int[32];
         float[] scores = new float[32];
-        int open = 1;
+        int stackSize = 1;
         nodes[0] = left.length - 1;
-        while (open > 0) {
-            open--;
-            int node = nodes[open];
-            float score = scores[open];
-            if (score < least || score < best.logarithm()) {
+        while (stackSize > 0) {
+            stackSize--;
+            int node = nodes[stackSize];
+            float score = scores[stackSize];
+            if (score < minScore || score < best.logarithm()) {
                 continue;
             }
             if (node < labels) {
                 best = new Best(node, score);
                 continue;
             }
-            float product = Choice.checked(rows.dot(average, node - labels));
-            float toRight = (float) (1.0 / (1 + Choice.exponential(-product)));
-            if (open + 2 > nodes.length) {
+            float logit = Choice.requireNotNaN(rows.dot(average, node - labels));
+            float toRight = (float) (1.0 / (1 + Choice.exponential(-logit)));
+            if (stackSize + 2 > nodes.length) {
                 nodes = Arrays.copyOf(nodes, 2 * nodes.length);
                 scores = Arrays.copyOf(scores, 2 * scores.length);
             }
-            nodes[open] = right[node];
-            scores[open++] = score + Choice.logarithm(toRight);
-            nodes[open] = left[node];
-            scores[open++] = score + Choice.logarithm((float) (1.0 - toRight));
+            nodes[stackSize] = right[node];
+            scores[stackSize++] = score + Choice.logarithm(toRight);
+            nodes[stackSize] = left[node];
+            scores[stackSize++] = score + Choice.logarithm((float) (1.0 - toRight));
         }
         return best;
     }

@@ -84,8 +84,8 @@ public final class Automaton {
     }
 
     /** Adds the comma tokens that a state allows but its {@link Position#forgetful} form does not. */
-    private BitSet withCommas(State state, BitSet known) {
-        BitSet all = (BitSet) known.clone();
+    private BitSet withCommas(State state, BitSet baseMask) {
+        BitSet all = (BitSet) baseMask.clone();
         vocabulary.withComma().forEach((id, bytes) -> {
             if (!all.get(id) && after(state, bytes).isPresent()) {
                 all.set(id);
@@ -96,8 +96,8 @@ public final class Automaton {
 
     /** The state after one byte, or null. The caller holds the lock. */
     State step(State from, int value) {
-        State known = from.next == null ? null : from.next[value];
-        State to = known == null ? computeStep(from, value) : known;
+        State cached = from.next == null ? null : from.next[value];
+        State to = cached == null ? computeStep(from, value) : cached;
         return to == dead ? null : to;
     }
 
@@ -110,8 +110,8 @@ public final class Automaton {
             states.clear();
             cachedBytes = 0;
         }
-        Set<Position> after = Position.after(from.positions, value);
-        State to = after == null ? dead : state(after);
+        Set<Position> nextPositions = Position.after(from.positions, value);
+        State to = nextPositions == null ? dead : state(nextPositions);
         if (from.next == null) {
             from.next = new State[Position.BYTE_VALUES];
             cachedBytes += Position.BYTE_VALUES * Integer.BYTES;
@@ -120,8 +120,8 @@ public final class Automaton {
         return to;
     }
 
-    private State state(Set<Position> reading) {
-        return states.computeIfAbsent(reading, positions -> {
+    private State state(Set<Position> key) {
+        return states.computeIfAbsent(key, positions -> {
             cachedBytes += Position.bytes(positions);
             return new State(positions);
         });

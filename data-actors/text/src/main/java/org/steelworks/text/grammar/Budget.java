@@ -4,11 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 
 /** The limits that all schemas of one request share, which bound the time and memory of compiling them. */
 final class Budget {
-    static final int MOST_CHARACTERS = 250_000;
+    static final int MAX_CHARACTERS = 250_000;
 
-    private static final int MOST_SCHEMAS = 5000;
-    private static final int MOST_ENTRIES = 50_000;
-    private static final int MOST_STEPS = 2_000_000;
+    private static final int MAX_SCHEMAS = 5000;
+    private static final int MAX_ENTRIES = 50_000;
+    private static final int MAX_STEPS = 2_000_000;
 
     /** The size of the schemas that have been read. */
     record Size(int schemas, int entries, int characters) {}
@@ -19,31 +19,31 @@ final class Budget {
     private long steps;
 
     void countSchema() {
-        if (++schemas > MOST_SCHEMAS) {
-            throw RefusedSchema.tooLarge("it has more than " + MOST_SCHEMAS + " subschemas, with each $ref expanded");
+        if (++schemas > MAX_SCHEMAS) {
+            throw RefusedSchema.tooLarge("it has more than " + MAX_SCHEMAS + " subschemas, with each $ref expanded");
         }
     }
 
     /** Charges for the entries of a list or an object before they are read. */
     JsonNode count(JsonNode container) {
         entries += container.size();
-        if (entries > MOST_ENTRIES) {
-            throw RefusedSchema.tooLarge("it has more than " + MOST_ENTRIES + " keywords, properties and enum values");
+        if (entries > MAX_ENTRIES) {
+            throw RefusedSchema.tooLarge("it has more than " + MAX_ENTRIES + " keywords, properties and enum values");
         }
         return container;
     }
 
     void charge(String text) {
         characters += text.length();
-        if (characters > MOST_CHARACTERS) {
-            throw RefusedSchema.tooLarge("its names and values have more than " + MOST_CHARACTERS + " characters");
+        if (characters > MAX_CHARACTERS) {
+            throw RefusedSchema.tooLarge("its names and values have more than " + MAX_CHARACTERS + " characters");
         }
     }
 
     /** Charges for work on automata, and returns whether it is within the limit. A step is about one transition. */
-    boolean affords(long work) {
-        steps += Math.min(work, MOST_STEPS + 1);
-        return steps <= MOST_STEPS;
+    boolean tryCharge(long work) {
+        steps += Math.min(work, MAX_STEPS + 1);
+        return steps <= MAX_STEPS;
     }
 
     Size size() {

@@ -28,12 +28,12 @@ final class Distinct {
             return new Prefix(Position.start(entry.key), NormalText.EMPTY);
         }
 
-        boolean isWhole() {
+        boolean isComplete() {
             return positions.contains(Position.END);
         }
 
         /** Whether a prefix with one more byte passes a test. White space is left out, because it is never required. */
-        boolean anyLonger(Predicate<Prefix> test) {
+        boolean anyExtension(Predicate<Prefix> test) {
             BitSet edges = Position.edges(positions);
             for (int low = 0; low < Position.BYTE_VALUES; low = edges.nextSetBit(low + 1)) {
                 Set<Position> after = Position.after(positions, low);
@@ -50,7 +50,7 @@ final class Distinct {
             Set<Prefix> seen = new HashSet<>();
             Deque<Prefix> open = new ArrayDeque<>();
             Predicate<Prefix> visit = prefix -> {
-                if (!startsAny(prefix.form.text(), used) || (prefix.isWhole() && !used.contains(prefix.form.text()))) {
+                if (!isPrefixOfAny(prefix.form.text(), used) || (prefix.isComplete() && !used.contains(prefix.form.text()))) {
                     return true;
                 }
                 if (seen.add(prefix)) {
@@ -60,7 +60,7 @@ final class Distinct {
             };
             boolean found = visit.test(this);
             while (!found && !open.isEmpty()) {
-                found = open.pop().anyLonger(visit);
+                found = open.pop().anyExtension(visit);
             }
             return found;
         }
@@ -93,10 +93,10 @@ final class Distinct {
 
         @Override
         public void expand(Position then, Deque<Position> into) {
-            if (used.size() >= list.least) {
+            if (used.size() >= list.minCount) {
                 into.push(then);
             }
-            for (int i = 0; i < list.entries.size() && used.size() < list.most; i++) {
+            for (int i = 0; i < list.entries.size() && used.size() < list.maxCount; i++) {
                 Entry entry = list.entries.get(i);
                 Prefix empty = Prefix.of(entry);
                 if (empty.canBecomeNew(used)) {
@@ -115,11 +115,11 @@ final class Distinct {
     record InKey(Between before, Grammar rest, Prefix prefix, boolean forgets) implements Progress {
         @Override
         public void expand(Position then, Deque<Position> into) {
-            if (!prefix.isWhole()) {
+            if (!prefix.isComplete()) {
                 return;
             }
             if (prefix.form == null) {
-                into.push(new Position(rest, 0, before.used.size() + 1 >= before.list.least ? then : Position.STUCK));
+                into.push(new Position(rest, 0, before.used.size() + 1 >= before.list.minCount ? then : Position.STUCK));
             } else if (!before.used.contains(prefix.form.text())) {
                 NavigableSet<String> used = new TreeSet<>(before.used);
                 used.add(prefix.form.text());
@@ -128,7 +128,7 @@ final class Distinct {
         }
 
         boolean reads() {
-            return prefix.positions.size() > (prefix.isWhole() ? 1 : 0);
+            return prefix.positions.size() > (prefix.isComplete() ? 1 : 0);
         }
 
         /** The state after a byte, or null. */
@@ -146,7 +146,7 @@ final class Distinct {
         }
 
         InKey forgetful() {
-            boolean needed = prefix.form != null && startsAny(prefix.form.text(), before.used);
+            boolean needed = prefix.form != null && isPrefixOfAny(prefix.form.text(), before.used);
             return new InKey(
                     before, rest, needed ? prefix : new Prefix(Position.forgetful(prefix.positions), null), true);
         }
@@ -166,31 +166,31 @@ final class Distinct {
     }
 
     private final List<Entry> entries;
-    private final int least;
-    private final int most;
+    private final int minCount;
+    private final int maxCount;
 
-    private Distinct(List<Entry> entries, int least, int most) {
+    private Distinct(List<Entry> entries, int minCount, int maxCount) {
         this.entries = List.copyOf(entries);
-        this.least = least;
-        this.most = most;
+        this.minCount = minCount;
+        this.maxCount = maxCount;
     }
 
     /**
-     * From {@code least} to {@code most} entries, but at least one.
+     * From {@code minCount} to {@code maxCount} entries, but at least one.
      *
-     * @throws RefusedSchema if there are fewer than {@code least} different keys
+     * @throws RefusedSchema if there are fewer than {@code minCount} different keys
      */
-    static Grammar of(List<Entry> entries, int least, int most, Budget budget, String place) {
-        Distinct list = new Distinct(entries, Math.max(1, least), most);
-        if (least > 1 && !list.hasEnoughKeys(budget, place)) {
+    static Grammar of(List<Entry> entries, int minCount, int maxCount, Budget budget, String path) {
+        Distinct list = new Distinct(entries, Math.max(1, minCount), maxCount);
+        if (minCount > 1 && !list.hasEnoughKeys(budget, path)) {
             throw RefusedSchema.unsatisfiable(
-                    place, "it needs " + least + " different items or keys, but allows fewer");
+                    path, "it needs " + minCount + " different items or keys, but allows fewer");
         }
-        long shortest = entries.stream()
-                .mapToLong(entry -> entry.key.shortest() + entry.rest.shortest())
+        long minLength = entries.stream()
+                .mapToLong(entry -> entry.key.minLength() + entry.rest.minLength())
                 .min()
                 .orElseThrow();
-        return Grammar.computed(new Between(list, new TreeSet<>()), shortest * list.least);
+        return Grammar.computed(new Between(list, new TreeSet<>()), minLength * list.minCount);
     }
 
     /** The number of earlier keys that a state holds. */
@@ -204,18 +204,18 @@ final class Distinct {
      * Checks that enough distinct keys exist. It collects a prefix-free set of key prefixes, since each of those leads
      * to a different key.
      */
-    private boolean hasEnoughKeys(Budget budget, String place) {
+    private boolean hasEnoughKeys(Budget budget, String path) {
         NavigableSet<String> leaves = new TreeSet<>();
         Set<Prefix> seen = new HashSet<>();
         Deque<Prefix> open = new ArrayDeque<>(entries.stream().map(Prefix::of).toList());
         Predicate<Prefix> visit = prefix -> {
-            if (!budget.affords(
+            if (!budget.tryCharge(
                     READ_STEPS + prefix.positions.size() + prefix.form.text().length())) {
                 throw RefusedSchema.tooLarge(
-                        "minItems or minProperties at " + place + " asks for too many different values");
+                        "minItems or minProperties at " + path + " asks for too many different values");
             }
-            String text = prefix.form.text() + (prefix.isWhole() ? "," : "");
-            if (!startsAny(text, leaves)) {
+            String text = prefix.form.text() + (prefix.isComplete() ? "," : "");
+            if (!isPrefixOfAny(text, leaves)) {
                 String shorter = leaves.lower(text);
                 if (shorter != null && text.startsWith(shorter)) {
                     leaves.remove(shorter);
@@ -225,17 +225,17 @@ final class Distinct {
             if (seen.add(prefix)) {
                 open.add(prefix);
             }
-            return leaves.size() >= least;
+            return leaves.size() >= minCount;
         };
         while (!open.isEmpty()) {
-            if (open.remove().anyLonger(visit)) {
+            if (open.remove().anyExtension(visit)) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean startsAny(String prefix, NavigableSet<String> texts) {
+    private static boolean isPrefixOfAny(String prefix, NavigableSet<String> texts) {
         String next = texts.ceiling(prefix);
         return next != null && next.startsWith(prefix);
     }

@@ -47,11 +47,11 @@ final class Formats {
     /**
      * The pattern of a format, or empty if the format is unknown.
      *
-     * @param alone whether the schema has no pattern of its own. A URI must then be an HTTP(S) URL, because clients use
+     * @param noOwnPattern whether the schema has no pattern of its own. A URI must then be an HTTP(S) URL, because clients use
      *     the same format for types that accept nothing else
      */
-    static Optional<String> pattern(String format, boolean alone) {
-        String body = format.equals("uri") && !alone
+    static Optional<String> pattern(String format, boolean noOwnPattern) {
+        String body = format.equals("uri") && !noOwnPattern
                 ? "[a-z][a-z0-9+.-]{0,19}:(//" + HOSTNAME + AFTER_HOST + "|(///)?[\\w+]" + URI_TEXT + ")"
                 : PATTERNS.get(format);
         return Optional.ofNullable(body).map(known -> "^(" + known + ")$");

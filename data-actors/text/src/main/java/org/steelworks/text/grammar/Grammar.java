@@ -27,31 +27,31 @@ public final class Grammar {
     final List<Grammar> parts;
     final byte[] bytes;
     /** The lower bound of a byte's value, a repetition count or a marker count. The next field is the upper bound. */
-    final int least;
+    final int min;
 
-    final int most;
+    final int max;
     /** The first state of a computed language. */
     final Progress first;
 
-    private final long shortest;
+    private final long minLength;
 
-    private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int least, int most, long shortest) {
-        this(kind, parts, bytes, least, most, shortest, null);
+    private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int min, int max, long minLength) {
+        this(kind, parts, bytes, min, max, minLength, null);
     }
 
-    private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int least, int most, long shortest, Progress first) {
+    private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int min, int max, long minLength, Progress first) {
         this.first = first;
         this.kind = kind;
         this.parts = parts;
         this.bytes = bytes;
-        this.least = least;
-        this.most = most;
-        this.shortest = Math.min(shortest, Integer.MAX_VALUE);
+        this.min = min;
+        this.max = max;
+        this.minLength = Math.min(minLength, Integer.MAX_VALUE);
     }
 
-    /** One byte with a value from {@code least} to {@code most}. */
-    public static Grammar range(int least, int most) {
-        return new Grammar(Kind.BYTE, List.of(), null, least, most, 1);
+    /** One byte with a value from {@code min} to {@code max}. */
+    public static Grammar range(int min, int max) {
+        return new Grammar(Kind.BYTE, List.of(), null, min, max, 1);
     }
 
     /** One of some ASCII characters. */
@@ -66,8 +66,8 @@ public final class Grammar {
     }
 
     public static Grammar sequence(Grammar... parts) {
-        long shortest = Stream.of(parts).mapToLong(Grammar::shortest).sum();
-        return new Grammar(Kind.SEQUENCE, List.of(parts), null, 0, 0, shortest);
+        long minLength = Stream.of(parts).mapToLong(Grammar::minLength).sum();
+        return new Grammar(Kind.SEQUENCE, List.of(parts), null, 0, 0, minLength);
     }
 
     public static Grammar choice(Grammar... options) {
@@ -76,15 +76,15 @@ public final class Grammar {
 
     /** One of the options, of which there must be at least one. */
     public static Grammar choice(List<Grammar> options) {
-        long shortest = options.stream().mapToLong(Grammar::shortest).min().orElseThrow();
+        long minLength = options.stream().mapToLong(Grammar::minLength).min().orElseThrow();
         return options.size() == 1
                 ? options.get(0)
-                : new Grammar(Kind.CHOICE, List.copyOf(options), null, 0, 0, shortest);
+                : new Grammar(Kind.CHOICE, List.copyOf(options), null, 0, 0, minLength);
     }
 
-    /** Repeats a part from {@code least} to {@code most} times. The part must not match the empty text. */
-    public static Grammar repeat(Grammar part, int least, int most) {
-        return new Grammar(Kind.REPEAT, List.of(part), null, least, most, part.shortest * least);
+    /** Repeats a part from {@code min} to {@code max} times. The part must not match the empty text. */
+    public static Grammar repeat(Grammar part, int min, int max) {
+        return new Grammar(Kind.REPEAT, List.of(part), null, min, max, part.minLength * min);
     }
 
     public static Grammar optional(Grammar part) {
@@ -99,21 +99,21 @@ public final class Grammar {
     /** Any text up to its first marker, which must come, and then {@code rest}. */
     public static Grammar textThrough(String marker, Grammar rest) {
         byte[] bytes = marker.getBytes(StandardCharsets.UTF_8);
-        return new Grammar(Kind.TEXT_UNTIL, List.of(rest), bytes, 1, 1, bytes.length + rest.shortest);
+        return new Grammar(Kind.TEXT_UNTIL, List.of(rest), bytes, 1, 1, bytes.length + rest.minLength);
     }
 
     /** A part that is read once for all options that reach it together. Nested unions would otherwise multiply positions. */
     static Grammar shared(Grammar part) {
-        return new Grammar(Kind.SHARED, List.of(part), null, 0, 0, part.shortest);
+        return new Grammar(Kind.SHARED, List.of(part), null, 0, 0, part.minLength);
     }
 
     /** A language whose states are computed while a text is read. */
-    static Grammar computed(Progress first, long shortest) {
-        return new Grammar(Kind.COMPUTED, List.of(), null, 0, 0, shortest, first);
+    static Grammar computed(Progress first, long minLength) {
+        return new Grammar(Kind.COMPUTED, List.of(), null, 0, 0, minLength, first);
     }
 
     /** A lower bound on the length of a text in bytes, which is at most {@link Integer#MAX_VALUE}. */
-    long shortest() {
-        return shortest;
+    long minLength() {
+        return minLength;
     }
 }

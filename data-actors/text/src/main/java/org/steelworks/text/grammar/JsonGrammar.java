@@ -16,11 +16,11 @@ import java.util.List;
 /** The syntax of JSON. White space and numbers are bounded, because a small model may otherwise never leave them. */
 public final class JsonGrammar {
     /** The maximum nesting depth of a value that no schema describes. */
-    private static final int DEEPEST = 32;
+    private static final int MAX_DEPTH = 32;
 
-    private static final int LONGEST_INDENT = 20;
+    private static final int MAX_INDENT = 20;
     private static final Grammar SPACE = optional(literal(" "));
-    private static final Grammar GAP = choice(SPACE, sequence(literal("\n"), repeat(oneOf(" \t"), 0, LONGEST_INDENT)));
+    private static final Grammar GAP = choice(SPACE, sequence(literal("\n"), repeat(oneOf(" \t"), 0, MAX_INDENT)));
     static final Grammar COMMA = sequence(literal(","), GAP);
     static final Grammar COLON = sequence(literal(":"), SPACE);
     private static final Grammar QUOTE = literal("\"");
@@ -33,10 +33,10 @@ public final class JsonGrammar {
     static final Grammar NULL = literal("null");
     static final Grammar INTEGER = sequence(
             optional(literal("-")),
-            choice(literal("0"), sequence(range('1', '9'), repeat(DIGIT, 0, NumberRange.DIGITS - 1))));
+            choice(literal("0"), sequence(range('1', '9'), repeat(DIGIT, 0, NumberRange.MAX_DIGITS - 1))));
     static final Grammar NUMBER = sequence(
             INTEGER,
-            optional(sequence(literal("."), repeat(DIGIT, 1, NumberRange.DECIMALS))),
+            optional(sequence(literal("."), repeat(DIGIT, 1, NumberRange.MAX_DECIMALS))),
             optional(sequence(oneOf("eE"), optional(oneOf("+-")), repeat(DIGIT, 1, 2))));
     static final Grammar VALUE = value();
 
@@ -70,7 +70,7 @@ public final class JsonGrammar {
     private static Grammar value() {
         Grammar scalar = choice(STRING, NUMBER, BOOLEAN, NULL);
         Grammar value = scalar;
-        for (int depth = 0; depth < DEEPEST; depth++) {
+        for (int depth = 0; depth < MAX_DEPTH; depth++) {
             value = choice(scalar, map(value), array(List.of(), value, 0, UNBOUNDED));
         }
         return value;
@@ -80,31 +80,31 @@ public final class JsonGrammar {
         return sequence(QUOTE, content, QUOTE);
     }
 
-    /** A string of {@code least} to {@code most} code points. */
-    static Grammar string(int least, int most) {
-        return quoted(repeat(CHARACTER, least, most));
+    /** A string of {@code min} to {@code max} code points. */
+    static Grammar string(int min, int max) {
+        return quoted(repeat(CHARACTER, min, max));
     }
 
     /**
-     * An array of {@code least} to {@code most} items.
+     * An array of {@code min} to {@code max} items.
      *
-     * @param first the grammars of the leading items, at most {@code most} of them
+     * @param prefixItems the grammars of the leading items, at most {@code max} of them
      * @param other the grammar of each later item
      */
-    static Grammar array(List<Grammar> first, Grammar other, int least, int most) {
-        if (most == 0) {
+    static Grammar array(List<Grammar> prefixItems, Grammar other, int min, int max) {
+        if (max == 0) {
             return literal("[]");
         }
-        List<Grammar> head = first.isEmpty() ? List.of(other) : first;
+        List<Grammar> head = prefixItems.isEmpty() ? List.of(other) : prefixItems;
         Grammar rest = repeat(
                 sequence(COMMA, other),
-                Math.max(0, least - head.size()),
-                most == UNBOUNDED ? most : most - head.size());
+                Math.max(0, min - head.size()),
+                max == UNBOUNDED ? max : max - head.size());
         for (int i = head.size() - 1; i > 0; i--) {
             rest = sequence(COMMA, head.get(i), rest);
-            rest = i < least ? rest : optional(rest);
+            rest = i < min ? rest : optional(rest);
         }
-        return enclosed("[", sequence(head.get(0), rest), least == 0, "]");
+        return enclosed("[", sequence(head.get(0), rest), min == 0, "]");
     }
 
     /** An object with any keys. */
@@ -119,12 +119,12 @@ public final class JsonGrammar {
         Grammar rest = EMPTY;
         for (int i = members.size() - 1; i >= 0; i--) {
             Member member = members.get(i);
-            Grammar written = sequence(member.key, COLON, member.value);
+            Grammar pair = sequence(member.key, COLON, member.value);
             if (member.required) {
                 starts.clear();
             }
-            starts.add(sequence(written, rest));
-            Grammar later = sequence(COMMA, written);
+            starts.add(sequence(pair, rest));
+            Grammar later = sequence(COMMA, pair);
             rest = sequence(member.required ? later : optional(later), rest);
         }
         return starts.isEmpty()

@@ -66,13 +66,13 @@ final class Keywords {
     private Keywords() {}
 
     /** A copy of a schema with only the keywords that restrict a value. Refuses those that are not supported. */
-    static ObjectNode restricting(JsonNode schema, String place) {
+    static ObjectNode restricting(JsonNode schema, String path) {
         JsonNode not = schema.path("not");
         if (schema.equals(BooleanNode.FALSE) || not.booleanValue() || (not.isObject() && not.isEmpty())) {
-            throw RefusedSchema.unsatisfiable(place, "it allows no value");
+            throw RefusedSchema.unsatisfiable(path, "it allows no value");
         }
         if (!schema.isObject() && !schema.isBoolean()) {
-            throw RefusedSchema.invalid(place, "a schema, which is an object");
+            throw RefusedSchema.invalid(path, "a schema, which is an object");
         }
         ObjectNode kept = JsonNodeFactory.instance.objectNode();
         for (Map.Entry<String, JsonNode> field : schema.properties()) {
@@ -84,7 +84,7 @@ final class Keywords {
             if (Stream.of(GENERAL, OBJECTS, ARRAYS, STRINGS, NUMBERS).anyMatch(group -> group.contains(name))) {
                 kept.set(name, field.getValue());
             } else if (!ANNOTATIONS.contains(name) && !name.startsWith("x-")) {
-                throw RefusedSchema.unsupported(place, name, ": remove it, and check the answer in the client");
+                throw RefusedSchema.unsupported(path, name, ": remove it, and check the answer in the client");
             }
         }
         return kept;
@@ -106,21 +106,21 @@ final class Keywords {
      * Merges the subschema {@code inner} of {@code keyword} with that keyword's siblings, {@code outer}. The result
      * requires both.
      */
-    static ObjectNode merged(ObjectNode outer, JsonNode inner, String keyword, String place) {
-        ObjectNode merged = restricting(inner, place);
+    static ObjectNode merged(ObjectNode outer, JsonNode inner, String keyword, String path) {
+        ObjectNode merged = restricting(inner, path);
         boolean structured = hasAny(merged, STRUCTURAL);
         boolean joinable = hasOnlyProperties(merged) && hasOnlyProperties(outer);
         for (Map.Entry<String, JsonNode> field : outer.properties()) {
             String name = field.getKey();
-            JsonNode own = merged.get(name);
-            JsonNode both = own == null || own.equals(field.getValue())
+            JsonNode innerValue = merged.get(name);
+            JsonNode combined = innerValue == null || innerValue.equals(field.getValue())
                     ? field.getValue()
-                    : both(name, field.getValue(), own, place);
-            if (both == null || (structured && !joinable && STRUCTURAL.contains(name))) {
+                    : intersect(name, field.getValue(), innerValue, path);
+            if (combined == null || (structured && !joinable && STRUCTURAL.contains(name))) {
                 throw RefusedSchema.unsupported(
-                        place, keyword, " where '" + name + "' next to it overlaps it: write one schema");
+                        path, keyword, " where '" + name + "' next to it overlaps it: write one schema");
             }
-            merged.set(name, both);
+            merged.set(name, combined);
         }
         return merged;
     }
@@ -131,27 +131,27 @@ final class Keywords {
     }
 
     /** Intersects two values of a keyword, or returns null if that is not supported. */
-    private static JsonNode both(String name, JsonNode one, JsonNode other, String place) {
-        if (one.isNumber() && other.isNumber() && name.matches("(min|max|exclusive).*")) {
-            boolean greater = Double.isFinite(one.doubleValue() - other.doubleValue())
-                    ? one.decimalValue().compareTo(other.decimalValue()) > 0
-                    : one.doubleValue() > other.doubleValue();
-            return greater == (name.startsWith("min") || name.equals("exclusiveMinimum")) ? one : other;
+    private static JsonNode intersect(String name, JsonNode left, JsonNode right, String path) {
+        if (left.isNumber() && right.isNumber() && name.matches("(min|max|exclusive).*")) {
+            boolean greater = Double.isFinite(left.doubleValue() - right.doubleValue())
+                    ? left.decimalValue().compareTo(right.decimalValue()) > 0
+                    : left.doubleValue() > right.doubleValue();
+            return greater == (name.startsWith("min") || name.equals("exclusiveMinimum")) ? left : right;
         }
         return switch (name) {
             case "pattern" ->
-                pattern(Stream.of(one, other)
-                        .flatMap(value -> conditions(value, place).stream())
+                pattern(Stream.of(left, right)
+                        .flatMap(value -> conditions(value, path).stream())
                         .distinct()
                         .toList());
-            case "type" -> commonTypes(one, other, place);
+            case "type" -> commonTypes(left, right, path);
             case "required", "allOf" ->
-                one instanceof ArrayNode first && other instanceof ArrayNode second
+                left instanceof ArrayNode first && right instanceof ArrayNode second
                         ? first.arrayNode().addAll(first).addAll(second)
                         : null;
             case "properties" -> {
                 ObjectNode all = JsonNodeFactory.instance.objectNode();
-                Stream.of(one, other)
+                Stream.of(left, right)
                         .flatMap(properties -> properties.properties().stream())
                         .forEach(field -> all.set(
                                 field.getKey(),
@@ -164,11 +164,11 @@ final class Keywords {
         };
     }
 
-    private static JsonNode commonTypes(JsonNode one, JsonNode other, String place) {
+    private static JsonNode commonTypes(JsonNode left, JsonNode right, String path) {
         ArrayNode common = JsonNodeFactory.instance.arrayNode();
-        typeNames(one).stream().filter(typeNames(other)::contains).forEach(common::add);
+        typeNames(left).stream().filter(typeNames(right)::contains).forEach(common::add);
         if (common.isEmpty()) {
-            throw RefusedSchema.unsatisfiable(place, "it requires two different types");
+            throw RefusedSchema.unsatisfiable(path, "it requires two different types");
         }
         return common;
     }
@@ -194,22 +194,22 @@ final class Keywords {
     }
 
     /** The conditions in a value of {@code pattern}, or an empty list if it is missing. */
-    static List<Condition> conditions(JsonNode pattern, String place) {
+    static List<Condition> conditions(JsonNode pattern, String path) {
         if (pattern instanceof POJONode node && node.getPojo() instanceof Conditions conditions) {
             return conditions.all;
         }
         if (!pattern.isTextual() && !pattern.isMissingNode()) {
-            throw RefusedSchema.invalid(place + "/pattern", "a string");
+            throw RefusedSchema.invalid(path + "/pattern", "a string");
         }
         return pattern.isTextual() ? List.of(new Condition(pattern.textValue(), true)) : List.of();
     }
 
-    static int size(ObjectNode schema, String keyword, int absent, String place) {
+    static int size(ObjectNode schema, String keyword, int defaultValue, String path) {
         JsonNode value = schema.get(keyword);
         if (value != null && !(value.canConvertToExactIntegral() && value.doubleValue() >= 0)) {
-            throw RefusedSchema.invalid(place + "/" + keyword, "a whole number of at least 0");
+            throw RefusedSchema.invalid(path + "/" + keyword, "a whole number of at least 0");
         }
-        return value == null ? absent : (int) Math.min(value.doubleValue(), Grammar.UNBOUNDED);
+        return value == null ? defaultValue : (int) Math.min(value.doubleValue(), Grammar.UNBOUNDED);
     }
 
     static boolean hasAny(JsonNode schema, List<String> names) {

@@ -15,11 +15,11 @@ import org.apache.lucene.util.automaton.Transition;
 /** Lucene's operations on automata over code points. Those that can grow fast are checked against a limit before they run. */
 final class Languages {
     /** The limit on the states plus transitions of one automaton. */
-    private static final int LARGEST = 400_000;
+    private static final int MAX_SIZE = 400_000;
 
-    private static final int MOST_STATES = 20_000;
+    private static final int MAX_STATES = 20_000;
     /** The maximum number of transitions that determinization or intersection may visit. */
-    private static final int MOST_VISITS = 4_000_000;
+    private static final int MAX_VISITS = 4_000_000;
     /** Lucene visits this many states for each unit of its work limit. */
     private static final int STATES_PER_UNIT = 10;
 
@@ -32,7 +32,7 @@ final class Languages {
     }
 
     void spend(long steps) {
-        if (steps > LARGEST || !budget.affords(steps)) {
+        if (steps > MAX_SIZE || !budget.tryCharge(steps)) {
             throw tooLarge.get();
         }
     }
@@ -40,16 +40,16 @@ final class Languages {
     /** One character of a set, except surrogates, which UTF-8 cannot hold. */
     Automaton character(UnicodeSet set) {
         spend(set.getRangeCount());
-        Automaton one = new Automaton();
-        one.createState();
-        one.setAccept(one.createState(), true);
+        Automaton result = new Automaton();
+        result.createState();
+        result.setAccept(result.createState(), true);
         for (UnicodeSet.EntryRange range : new UnicodeSet(set)
                 .remove(Character.MIN_SURROGATE, Character.MAX_SURROGATE)
                 .ranges()) {
-            one.addTransition(0, 1, range.codepoint, range.codepointEnd);
+            result.addTransition(0, 1, range.codepoint, range.codepointEnd);
         }
-        one.finishState();
-        return one;
+        result.finishState();
+        return result;
     }
 
     Automaton anyText() {
@@ -61,13 +61,13 @@ final class Languages {
             return parts.isEmpty() ? Automata.makeEmptyString() : parts.get(0);
         }
         long steps = 0;
-        long ends = 0;
+        long acceptStates = 0;
         for (Automaton part : parts) {
             if (part.getNumStates() == 0) {
                 return part;
             }
-            steps += size(part) + ends * (1 + part.getNumTransitions(0));
-            ends = ends(part) + (part.isAccept(0) ? ends : 0);
+            steps += size(part) + acceptStates * (1 + part.getNumTransitions(0));
+            acceptStates = acceptStates(part) + (part.isAccept(0) ? acceptStates : 0);
         }
         spend(steps);
         return Operations.removeDeadStates(Operations.concatenate(parts));
@@ -81,36 +81,36 @@ final class Languages {
         return Operations.union(options);
     }
 
-    Automaton repeat(Automaton part, int least, int most) {
+    Automaton repeat(Automaton part, int min, int max) {
         if (Operations.isEmpty(part)) {
-            return least == 0 ? Automata.makeEmptyString() : part;
+            return min == 0 ? Automata.makeEmptyString() : part;
         }
-        int needed = part.isAccept(0) ? 0 : least;
-        long copies = most == Grammar.UNBOUNDED ? needed + 1L : most;
-        if (copies * part.getNumStates() > 2L * MOST_STATES) {
+        int needed = part.isAccept(0) ? 0 : min;
+        long copies = max == Grammar.UNBOUNDED ? needed + 1L : max;
+        if (copies * part.getNumStates() > 2L * MAX_STATES) {
             throw tooLarge.get();
         }
-        spend(copies * (size(part) + ends(part) * part.getNumTransitions(0)));
+        spend(copies * (size(part) + acceptStates(part) * part.getNumTransitions(0)));
         return Operations.removeDeadStates(
-                most == Grammar.UNBOUNDED ? Operations.repeat(part, needed) : Operations.repeat(part, needed, most));
+                max == Grammar.UNBOUNDED ? Operations.repeat(part, needed) : Operations.repeat(part, needed, max));
     }
 
     /** Determinizes an automaton and removes dead states. It is also minimized if that is cheap. */
-    Automaton deterministic(Automaton given) {
-        Automaton live = Operations.removeDeadStates(given);
+    Automaton deterministic(Automaton automaton) {
+        Automaton live = Operations.removeDeadStates(automaton);
         int ranges = live.getStartPoints().length;
         int widest = IntStream.range(0, live.getNumStates())
                 .map(live::getNumTransitions)
                 .reduce(ranges, Math::max);
-        int limit = Math.min(MOST_STATES, MOST_VISITS / STATES_PER_UNIT / widest);
+        int limit = Math.min(MAX_STATES, MAX_VISITS / STATES_PER_UNIT / widest);
         try {
             Automaton result = Operations.determinize(live, limit);
-            if (result.getNumStates() > MOST_STATES) {
+            if (result.getNumStates() > MAX_STATES) {
                 throw tooLarge.get();
             }
             spend(size(result));
             long table = (long) result.getNumStates() * ranges;
-            if (table > LARGEST / 4) {
+            if (table > MAX_SIZE / 4) {
                 return result;
             }
             spend(table);
@@ -121,18 +121,18 @@ final class Languages {
     }
 
     /** The intersection of two deterministic automata. */
-    Automaton both(Automaton one, Automaton other) {
-        if (size(one) * other.getNumStates() + size(other) * one.getNumStates() > MOST_VISITS) {
+    Automaton intersect(Automaton left, Automaton right) {
+        if (size(left) * right.getNumStates() + size(right) * left.getNumStates() > MAX_VISITS) {
             throw tooLarge.get();
         }
-        spend((long) one.getNumStates() * other.getNumStates() / 4);
-        return deterministic(Operations.intersection(one, other));
+        spend((long) left.getNumStates() * right.getNumStates() / 4);
+        return deterministic(Operations.intersection(left, right));
     }
 
     /** The complement of a deterministic automaton. */
-    Automaton others(Automaton language) {
+    Automaton complement(Automaton language) {
         Automaton all = deterministic(anyText());
-        return language.getNumStates() == 0 ? all : both(all, Operations.complement(language, MOST_STATES));
+        return language.getNumStates() == 0 ? all : intersect(all, Operations.complement(language, MAX_STATES));
     }
 
     static List<Transition> transitions(Automaton language, int state) {
@@ -145,7 +145,7 @@ final class Languages {
         return all;
     }
 
-    private static long ends(Automaton language) {
+    private static long acceptStates(Automaton language) {
         return IntStream.range(0, language.getNumStates())
                 .filter(language::isAccept)
                 .count();

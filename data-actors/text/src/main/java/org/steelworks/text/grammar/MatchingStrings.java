@@ -18,7 +18,7 @@ import org.apache.lucene.util.automaton.Transition;
  * automaton's state, so a large maximum costs nothing.
  */
 final class MatchingStrings {
-    private static final int NEVER = Integer.MAX_VALUE;
+    private static final int UNREACHABLE = Integer.MAX_VALUE;
     /** The budget cost of converting one character range to bytes. */
     private static final int RANGE_STEPS = 20;
 
@@ -31,25 +31,25 @@ final class MatchingStrings {
                 into.push(then);
             }
             // Without a maximum, all lengths from the minimum upward share a position.
-            int longer = strings.most == Grammar.UNBOUNDED ? Math.min(length + 1, strings.least) : length + 1;
+            int nextLength = strings.maxLength == Grammar.UNBOUNDED ? Math.min(length + 1, strings.minLength) : length + 1;
             for (Edge edge : strings.edges.get(state)) {
-                if (strings.canFinish(edge.target, longer)) {
+                if (strings.canFinish(edge.target, nextLength)) {
                     into.push(
-                            new Position(edge.character, 0, new Position(new At(strings, edge.target, longer), then)));
+                            new Position(edge.character, 0, new Position(new At(strings, edge.target, nextLength), then)));
                 }
             }
         }
     }
 
     private final List<List<Edge>> edges = new ArrayList<>();
-    private final int least;
-    private final int most;
-    /** For each n up to {@link #least} and each state: the shortest accepted continuation of at least n characters. */
+    private final int minLength;
+    private final int maxLength;
+    /** For each n up to {@link #minLength} and each state: the shortest accepted continuation of at least n characters. */
     private final int[][] shortest;
 
-    private MatchingStrings(Automaton language, int least, int most, Languages languages) {
-        this.least = least;
-        this.most = most;
+    private MatchingStrings(Automaton language, int minLength, int maxLength, Languages languages) {
+        this.minLength = minLength;
+        this.maxLength = maxLength;
         languages.spend(language.getNumTransitions());
         Map<UnicodeSet, Grammar> characters = new HashMap<>();
         for (int state = 0; state < language.getNumStates(); state++) {
@@ -57,44 +57,44 @@ final class MatchingStrings {
             for (Transition step : Languages.transitions(language, state)) {
                 targets.computeIfAbsent(step.dest, target -> new UnicodeSet()).add(step.min, step.max);
             }
-            List<Edge> leaving = new ArrayList<>();
+            List<Edge> outgoing = new ArrayList<>();
             targets.forEach((target, set) -> {
                 languages.spend(characters.containsKey(set) ? 0 : (long) RANGE_STEPS * set.getRangeCount());
-                leaving.add(new Edge(characters.computeIfAbsent(set, MatchingStrings::character), target));
+                outgoing.add(new Edge(characters.computeIfAbsent(set, MatchingStrings::character), target));
             });
-            edges.add(leaving);
+            edges.add(outgoing);
         }
         languages.spend(
-                least * edges.stream().mapToLong(leaving -> 1 + leaving.size()).sum());
-        shortest = new int[least + 1][];
+                minLength * edges.stream().mapToLong(outgoing -> 1 + outgoing.size()).sum());
+        shortest = new int[minLength + 1][];
         shortest[0] = distances(language);
-        for (int n = 1; n <= least; n++) {
+        for (int n = 1; n <= minLength; n++) {
             int[] after = shortest[n - 1];
             shortest[n] = edges.stream()
-                    .mapToInt(leaving -> leaving.stream()
-                            .mapToInt(edge -> after[edge.target] == NEVER ? NEVER : after[edge.target] + 1)
-                            .reduce(NEVER, Math::min))
+                    .mapToInt(outgoing -> outgoing.stream()
+                            .mapToInt(edge -> after[edge.target] == UNREACHABLE ? UNREACHABLE : after[edge.target] + 1)
+                            .reduce(UNREACHABLE, Math::min))
                     .toArray();
         }
     }
 
     /** Builds the grammar, or returns empty if no string satisfies the constraints. */
-    static Optional<Grammar> grammar(Automaton language, int least, int most, Languages languages) {
+    static Optional<Grammar> grammar(Automaton language, int minLength, int maxLength, Languages languages) {
         if (language.getNumStates() == 0) {
             return Optional.empty();
         }
-        MatchingStrings strings = new MatchingStrings(language, least, most, languages);
+        MatchingStrings strings = new MatchingStrings(language, minLength, maxLength, languages);
         return strings.canFinish(0, 0)
                 ? Optional.of(JsonGrammar.quoted(Grammar.computed(new At(strings, 0, 0), strings.remaining(0, 0))))
                 : Optional.empty();
     }
 
     private int remaining(int state, int length) {
-        return shortest[Math.max(0, least - length)][state];
+        return shortest[Math.max(0, minLength - length)][state];
     }
 
     private boolean canFinish(int state, int length) {
-        return remaining(state, length) != NEVER && remaining(state, length) <= most - length;
+        return remaining(state, length) != UNREACHABLE && remaining(state, length) <= maxLength - length;
     }
 
     /** Computes each state's distance to an accepting state by a backward search. */
@@ -110,13 +110,13 @@ final class MatchingStrings {
             if (language.isAccept(state)) {
                 open.add(state);
             } else {
-                distances[state] = NEVER;
+                distances[state] = UNREACHABLE;
             }
         }
         while (!open.isEmpty()) {
             int state = open.remove();
             for (int source : sources.getOrDefault(state, List.of())) {
-                if (distances[source] == NEVER) {
+                if (distances[source] == UNREACHABLE) {
                     distances[source] = distances[state] + 1;
                     open.add(source);
                 }

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
  * bounds are fixed-point integers with {@code decimals} decimal places.
  */
 final class Multiples {
-    private static final List<BigInteger> POWERS = IntStream.rangeClosed(0, NumberRange.DIGITS + NumberRange.DECIMALS)
+    private static final List<BigInteger> POWERS = IntStream.rangeClosed(0, NumberRange.MAX_DIGITS + NumberRange.MAX_DECIMALS)
             .mapToObj(BigInteger.TEN::pow)
             .toList();
     private static final List<Grammar> DIGITS = IntStream.rangeClosed('0', '9')
@@ -70,21 +70,21 @@ final class Multiples {
         }
     }
 
-    private final BigInteger least;
-    private final BigInteger most;
+    private final BigInteger min;
+    private final BigInteger max;
     private final int decimals;
     private final int digits;
     /** For each number of decimal places, the smallest multiple of the step that can be written with that many. */
     private final List<BigInteger> steps;
 
     /** @param digits the maximum number of digits, before and after the point together */
-    Multiples(BigInteger least, BigInteger most, BigInteger step, int decimals, int digits) {
-        this.least = least;
-        this.most = most;
+    Multiples(BigInteger min, BigInteger max, BigInteger step, int decimals, int digits) {
+        this.min = min;
+        this.max = max;
         this.decimals = decimals;
         this.digits = digits;
         this.steps = IntStream.rangeClosed(0, decimals)
-                .mapToObj(written -> POWERS.get(decimals - written))
+                .mapToObj(decimalPlaces -> POWERS.get(decimals - decimalPlaces))
                 .map(finest -> step.divide(step.gcd(finest)).multiply(finest))
                 .toList();
     }
@@ -97,12 +97,12 @@ final class Multiples {
         return first.isEmpty() ? Optional.empty() : Optional.of(Grammar.computed(empty, 1));
     }
 
-    private int decimalsAfter(int whole) {
-        return Math.min(decimals, digits - whole);
+    private int decimalsAfter(int integerDigits) {
+        return Math.min(decimals, digits - integerDigits);
     }
 
     private boolean hasMultiple(BigInteger from, BigInteger to, BigInteger factor) {
-        BigInteger last = to.min(most);
-        return last.subtract(last.mod(factor)).compareTo(from.max(least)) >= 0;
+        BigInteger last = to.min(max);
+        return last.subtract(last.mod(factor)).compareTo(from.max(min)) >= 0;
     }
 }

@@ -22,9 +22,9 @@ import java.util.Optional;
  */
 final class NumberRange {
     /** The maximum number of digits before the point, so that every integer fits in 64 bits. */
-    static final int DIGITS = 18;
+    static final int MAX_DIGITS = 18;
 
-    static final int DECIMALS = 15;
+    static final int MAX_DECIMALS = 15;
 
     /** Numbers with this many digits stay different when a client reads them as doubles. */
     private static final int EXACT_DIGITS = 15;
@@ -32,16 +32,16 @@ final class NumberRange {
     private static final Grammar DIGIT = range('0', '9');
 
     private final int decimals;
-    private BigInteger least;
-    private BigInteger most;
+    private BigInteger min;
+    private BigInteger max;
     /** Null unless the numbers are {@link Multiples}. */
     private BigInteger step;
 
     /** All integers, or all numbers, within the limits of digits. */
     private NumberRange(boolean integers) {
-        decimals = integers ? 0 : DECIMALS;
-        most = BigInteger.TEN.pow(DIGITS + decimals).subtract(BigInteger.ONE);
-        least = most.negate();
+        decimals = integers ? 0 : MAX_DECIMALS;
+        max = BigInteger.TEN.pow(MAX_DIGITS + decimals).subtract(BigInteger.ONE);
+        min = max.negate();
     }
 
     /**
@@ -49,7 +49,7 @@ final class NumberRange {
      *
      * @param exact whether numbers that differ must also differ as doubles
      */
-    static Grammar compile(JsonNode schema, boolean integers, boolean exact, String place) {
+    static Grammar compile(JsonNode schema, boolean integers, boolean exact, String path) {
         NumberRange range = new NumberRange(integers);
         range.step = exact && !integers ? BigInteger.ONE : null;
         for (String keyword : Keywords.NUMBERS) {
@@ -58,10 +58,10 @@ final class NumberRange {
                 continue;
             }
             if (!bound.isNumber()) {
-                throw RefusedSchema.invalid(place + "/" + keyword, "a number");
+                throw RefusedSchema.invalid(path + "/" + keyword, "a number");
             }
             if (keyword.equals("multipleOf")) {
-                range.multipleOf(value(bound), place);
+                range.multipleOf(value(bound), path);
             } else if (keyword.endsWith("inimum")) {
                 range.atLeast(bound, keyword.startsWith("exclusive"));
             } else {
@@ -70,21 +70,21 @@ final class NumberRange {
         }
 
         String kind = integers
-                ? "integer of at most " + DIGITS + " digits"
+                ? "integer of at most " + MAX_DIGITS + " digits"
                 : "number of at most "
                         + (range.step == null
-                                ? DIGITS + " digits and " + DECIMALS + " decimals"
+                                ? MAX_DIGITS + " digits and " + MAX_DECIMALS + " decimals"
                                 : EXACT_DIGITS + " digits");
         return range.grammar()
                 .orElseThrow(() -> RefusedSchema.unsatisfiable(
-                        place,
+                        path,
                         "no " + kind + " lies between its minimum and maximum"
                                 + (schema.has("multipleOf") ? " and meets multipleOf" : "")));
     }
 
-    private void multipleOf(BigDecimal factor, String place) {
+    private void multipleOf(BigDecimal factor, String path) {
         if (factor.doubleValue() <= 0) {
-            throw RefusedSchema.invalid(place + "/multipleOf", "greater than 0");
+            throw RefusedSchema.invalid(path + "/multipleOf", "greater than 0");
         }
         // the smallest whole number of units that the factor divides
         BigDecimal units = factor.movePointRight(decimals);
@@ -93,11 +93,11 @@ final class NumberRange {
     }
 
     private void atLeast(JsonNode bound, boolean exclusive) {
-        least = least.max(units(value(bound), exclusive));
+        min = min.max(units(value(bound), exclusive));
     }
 
     private void atMost(JsonNode bound, boolean exclusive) {
-        most = most.min(units(value(bound).negate(), exclusive).negate());
+        max = max.min(units(value(bound).negate(), exclusive).negate());
     }
 
     private static BigDecimal value(JsonNode bound) {
@@ -119,15 +119,15 @@ final class NumberRange {
 
     /** Empty if no number lies between the bounds. */
     private Optional<Grammar> grammar() {
-        if (least.compareTo(most) > 0) {
+        if (min.compareTo(max) > 0) {
             return Optional.empty();
         }
         List<Grammar> signs = new ArrayList<>();
-        if (most.signum() >= 0) {
-            unsigned(least.max(BigInteger.ZERO), most).ifPresent(signs::add);
+        if (max.signum() >= 0) {
+            unsigned(min.max(BigInteger.ZERO), max).ifPresent(signs::add);
         }
-        if (least.signum() < 0) {
-            unsigned(most.negate().max(BigInteger.ONE), least.negate())
+        if (min.signum() < 0) {
+            unsigned(max.negate().max(BigInteger.ONE), min.negate())
                     .ifPresent(digits -> signs.add(sequence(literal("-"), digits)));
         }
         return signs.isEmpty() ? Optional.empty() : Optional.of(choice(signs));
@@ -135,7 +135,7 @@ final class NumberRange {
 
     private Optional<Grammar> unsigned(BigInteger from, BigInteger to) {
         if (step != null) {
-            return new Multiples(from, to, step, decimals, decimals == 0 ? DIGITS : EXACT_DIGITS).grammar();
+            return new Multiples(from, to, step, decimals, decimals == 0 ? MAX_DIGITS : EXACT_DIGITS).grammar();
         }
         String low = padded(from);
         String high = padded(to);
@@ -155,35 +155,35 @@ final class NumberRange {
 
     /** The remaining digits of a number, between those of two bounds of equal length. Zero decimals may be omitted. */
     private Grammar digits(String low, String high) {
-        int left = low.length();
-        if (left == 0) {
+        int remaining = low.length();
+        if (remaining == 0) {
             return EMPTY;
         }
-        String zeros = "0".repeat(left - 1);
-        String nines = "9".repeat(left - 1);
+        String zeros = "0".repeat(remaining - 1);
+        String nines = "9".repeat(remaining - 1);
         boolean fromZero = low.equals(zeros + "0");
         if (fromZero && high.equals(nines + "9")) {
-            return anyDigits(left);
+            return anyDigits(remaining);
         }
         char first = low.charAt(0);
         char last = high.charAt(0);
         List<Grammar> options = new ArrayList<>();
         options.add(sequence(range(first, first), digits(low.substring(1), first == last ? high.substring(1) : nines)));
         if (last > first + 1) {
-            options.add(sequence(range(first + 1, last - 1), anyDigits(left - 1)));
+            options.add(sequence(range(first + 1, last - 1), anyDigits(remaining - 1)));
         }
         if (last > first) {
             options.add(sequence(range(last, last), digits(zeros, high.substring(1))));
         }
-        Grammar written = left == decimals ? sequence(literal("."), choice(options)) : choice(options);
-        return left <= decimals && fromZero ? optional(written) : written;
+        Grammar suffix = remaining == decimals ? sequence(literal("."), choice(options)) : choice(options);
+        return remaining <= decimals && fromZero ? optional(suffix) : suffix;
     }
 
-    private Grammar anyDigits(int left) {
-        if (left < decimals) {
-            return repeat(DIGIT, 0, left);
+    private Grammar anyDigits(int remaining) {
+        if (remaining < decimals) {
+            return repeat(DIGIT, 0, remaining);
         }
-        Grammar whole = repeat(DIGIT, left - decimals, left - decimals);
+        Grammar whole = repeat(DIGIT, remaining - decimals, remaining - decimals);
         return decimals == 0 ? whole : sequence(whole, optional(sequence(literal("."), repeat(DIGIT, 1, decimals))));
     }
 }

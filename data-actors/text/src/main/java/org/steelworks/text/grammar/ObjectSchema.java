@@ -14,51 +14,51 @@ import org.steelworks.text.grammar.StringSchemas.Condition;
 
 /** Compiles the keywords of one object. The object has the properties that its schema names, or else it is a map. */
 final class ObjectSchema {
-    private static final int MOST_PATTERNS = 32;
+    private static final int MAX_PATTERNS = 32;
 
     private final SchemaCompiler compiler;
     private final ObjectNode schema;
-    private final String place;
+    private final String path;
     private final JsonNode properties;
     private final JsonNode patterns;
     private final JsonNode additional;
     private final JsonNode keys;
-    private final int least;
-    private final int most;
+    private final int minProperties;
+    private final int maxProperties;
 
-    ObjectSchema(SchemaCompiler compiler, ObjectNode schema, String place) {
+    ObjectSchema(SchemaCompiler compiler, ObjectNode schema, String path) {
         this.compiler = compiler;
         this.schema = schema;
-        this.place = place;
+        this.path = path;
         properties = schemas("properties");
         patterns = schemas("patternProperties");
         additional = Objects.requireNonNullElse(schema.get("additionalProperties"), BooleanNode.TRUE);
         keys = Objects.requireNonNullElse(schema.get("propertyNames"), BooleanNode.TRUE);
-        least = Keywords.size(schema, "minProperties", 0, place);
-        most = Keywords.size(schema, "maxProperties", Grammar.UNBOUNDED, place);
+        minProperties = Keywords.size(schema, "minProperties", 0, path);
+        maxProperties = Keywords.size(schema, "maxProperties", Grammar.UNBOUNDED, path);
     }
 
     private JsonNode schemas(String keyword) {
-        JsonNode given = compiler.budget.count(schema.path(keyword));
-        if (!given.isObject() && !given.isMissingNode()) {
-            throw RefusedSchema.invalid(place + "/" + keyword, "an object of schemas");
+        JsonNode node = compiler.budget.count(schema.path(keyword));
+        if (!node.isObject() && !node.isMissingNode()) {
+            throw RefusedSchema.invalid(path + "/" + keyword, "an object of schemas");
         }
-        return given;
+        return node;
     }
 
     Grammar grammar() {
-        JsonNode given = compiler.budget.count(schema.path("required"));
+        JsonNode node = compiler.budget.count(schema.path("required"));
         Set<String> required = new LinkedHashSet<>();
-        given.forEach(name -> required.add(name.textValue()));
-        if (!(given.isArray() || given.isMissingNode()) || required.contains(null)) {
-            throw RefusedSchema.invalid(place + "/required", "a list of property names");
+        node.forEach(name -> required.add(name.textValue()));
+        if (!(node.isArray() || node.isMissingNode()) || required.contains(null)) {
+            throw RefusedSchema.invalid(path + "/required", "a list of property names");
         }
-        if (Math.max(least, required.size()) > most) {
-            throw RefusedSchema.unsatisfiable(place, "it requires more properties than maxProperties allows");
+        if (Math.max(minProperties, required.size()) > maxProperties) {
+            throw RefusedSchema.unsatisfiable(path, "it requires more properties than maxProperties allows");
         }
-        if (patterns.size() > MOST_PATTERNS) {
+        if (patterns.size() > MAX_PATTERNS) {
             throw RefusedSchema.tooLarge(
-                    "patternProperties at " + place + " has more than " + MOST_PATTERNS + " patterns");
+                    "patternProperties at " + path + " has more than " + MAX_PATTERNS + " patterns");
         }
         boolean open = properties.isMissingNode()
                 || Keywords.hasAny(
@@ -74,25 +74,25 @@ final class ObjectSchema {
                 allowsAnyKey() ? Optional.empty() : key(List.of()).map(key -> new Automaton(key, TokenTrie.NONE));
         List<JsonGrammar.Member> members = new ArrayList<>();
         for (String name : compiler.ordered(names)) {
-            Grammar key = compiler.literal(schema.textNode(name), place);
+            Grammar key = compiler.literal(schema.textNode(name), path);
             boolean fits = allowsAnyKey()
                     || (allowed.isPresent()
                             && allowed.get().matches(schema.textNode(name).toString()));
             JsonNode property = fits ? property(name) : BooleanNode.FALSE;
-            String inner = place + "/properties/" + name;
+            String childPath = path + "/properties/" + name;
             if (!required.contains(name)) {
-                compiler.ifSatisfiable(property, inner)
+                compiler.ifSatisfiable(property, childPath)
                         .ifPresent(value -> members.add(new JsonGrammar.Member(key, value, false)));
             } else if (property.equals(BooleanNode.FALSE)) {
-                throw RefusedSchema.unsatisfiable(place, "the required property '" + name + "' is not allowed");
+                throw RefusedSchema.unsatisfiable(path, "the required property '" + name + "' is not allowed");
             } else {
-                members.add(new JsonGrammar.Member(key, compiler.value(property, inner), true));
+                members.add(new JsonGrammar.Member(key, compiler.value(property, childPath), true));
             }
         }
-        if (least > required.size() || most < members.size()) {
+        if (minProperties > required.size() || maxProperties < members.size()) {
             throw RefusedSchema.unsupported(
-                    place,
-                    least > required.size() ? "minProperties" : "maxProperties",
+                    path,
+                    minProperties > required.size() ? "minProperties" : "maxProperties",
                     " with named properties: use required instead");
         }
         return JsonGrammar.object(members);
@@ -106,9 +106,9 @@ final class ObjectSchema {
             all.add(properties.get(name));
         }
         for (Map.Entry<String, JsonNode> pattern : patterns.properties()) {
-            if (!compiler.strings.meets(name, new Condition(pattern.getKey(), false), place)) {
+            if (!compiler.strings.meets(name, new Condition(pattern.getKey(), false), path)) {
                 all.add(pattern.getValue());
-                described |= compiler.strings.meets(name, new Condition(pattern.getKey(), true), place);
+                described |= compiler.strings.meets(name, new Condition(pattern.getKey(), true), path);
             }
         }
         if (!described) {
@@ -118,40 +118,40 @@ final class ObjectSchema {
     }
 
     private Grammar map() {
-        if (!compiler.inSet() && allowsAnyKey() && patterns.isEmpty() && least == 0 && most == Grammar.UNBOUNDED) {
+        if (!compiler.inSet() && allowsAnyKey() && patterns.isEmpty() && minProperties == 0 && maxProperties == Grammar.UNBOUNDED) {
             // nothing depends on the keys, and remembering them costs time for each token
-            return compiler.ifSatisfiable(additional, place + "/additionalProperties")
+            return compiler.ifSatisfiable(additional, path + "/additionalProperties")
                     .map(JsonGrammar::map)
                     .orElseGet(() -> JsonGrammar.object(List.of()));
         }
         List<Distinct.Entry> entries = new ArrayList<>();
         for (Map.Entry<String, JsonNode> pattern : patterns.properties()) {
-            entry(pattern.getKey(), pattern.getValue(), place + "/patternProperties/" + pattern.getKey())
+            entry(pattern.getKey(), pattern.getValue(), path + "/patternProperties/" + pattern.getKey())
                     .ifPresent(entries::add);
         }
         // Pydantic writes only patternProperties for a dict whose keys must match
         if (patterns.isEmpty() || schema.has("additionalProperties")) {
-            entry(null, additional, place + "/additionalProperties").ifPresent(entries::add);
+            entry(null, additional, path + "/additionalProperties").ifPresent(entries::add);
         }
-        if (entries.isEmpty() || most == 0) {
-            if (least > 0) {
-                throw RefusedSchema.unsatisfiable(place, "minProperties is " + least + ", but no property is allowed");
+        if (entries.isEmpty() || maxProperties == 0) {
+            if (minProperties > 0) {
+                throw RefusedSchema.unsatisfiable(path, "minProperties is " + minProperties + ", but no property is allowed");
             }
             return JsonGrammar.object(List.of());
         }
         if (compiler.inSet()) {
             throw RefusedSchema.unsupported(
-                    place, "uniqueItems", " around an object without named properties: name them, or use a list");
+                    path, "uniqueItems", " around an object without named properties: name them, or use a list");
         }
-        return JsonGrammar.enclosed("{", Distinct.of(entries, least, most, compiler.budget, place), least == 0, "}");
+        return JsonGrammar.enclosed("{", Distinct.of(entries, minProperties, maxProperties, compiler.budget, path), minProperties == 0, "}");
     }
 
     /** The entry for keys that match this pattern and no other. If the pattern is null, the keys must match none. */
-    private Optional<Distinct.Entry> entry(String pattern, JsonNode value, String inner) {
+    private Optional<Distinct.Entry> entry(String pattern, JsonNode value, String childPath) {
         List<Condition> conditions = patterns.properties().stream()
                 .map(other -> new Condition(other.getKey(), other.getKey().equals(pattern)))
                 .toList();
-        return compiler.ifSatisfiable(value, inner).flatMap(grammar -> key(conditions)
+        return compiler.ifSatisfiable(value, childPath).flatMap(grammar -> key(conditions)
                 .map(key -> new Distinct.Entry(key, Grammar.sequence(JsonGrammar.COLON, grammar))));
     }
 
@@ -165,8 +165,8 @@ final class ObjectSchema {
             string.set("pattern", Keywords.pattern(conditions));
         }
         String keyword = conditions.isEmpty() ? "propertyNames" : "patternProperties";
-        String inner = place + "/" + keyword;
+        String childPath = path + "/" + keyword;
         return RefusedSchema.ifSatisfiable(
-                () -> compiler.value(Keywords.merged(string, compiler.budget.count(keys), keyword, inner), inner));
+                () -> compiler.value(Keywords.merged(string, compiler.budget.count(keys), keyword, childPath), childPath));
     }
 }

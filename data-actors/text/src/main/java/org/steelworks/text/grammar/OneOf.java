@@ -12,7 +12,7 @@ import java.util.Set;
 
 /** Makes sure that no generated value satisfies two schemas of a {@code oneOf}. */
 final class OneOf {
-    private static final int MOST_CASES = 1024;
+    private static final int MAX_CASES = 1024;
 
     /** A schema within a branch, after nested unions are flattened. Empty sets mean no restriction. */
     private record Case(int branch, Set<String> types, Set<Object> values, Map<String, Set<Object>> tags) {
@@ -24,13 +24,13 @@ final class OneOf {
     private final List<Case> cases = new ArrayList<>();
     private final References references;
     private final Budget budget;
-    private final String place;
+    private final String path;
     private int visited;
 
-    private OneOf(References references, Budget budget, String place) {
+    private OneOf(References references, Budget budget, String path) {
         this.references = references;
         this.budget = budget;
-        this.place = place;
+        this.path = path;
     }
 
     /**
@@ -39,44 +39,44 @@ final class OneOf {
      *
      * @throws RefusedSchema unless it is evident that the branches then exclude each other
      */
-    static List<Set<String>> discriminators(JsonNode branches, References references, Budget budget, String place) {
-        OneOf union = new OneOf(references, budget, place);
+    static List<Set<String>> discriminators(JsonNode branches, References references, Budget budget, String path) {
+        OneOf union = new OneOf(references, budget, path);
         List<Set<String>> required = new ArrayList<>();
         for (int i = 0; i < branches.size(); i++) {
             union.add(i, branches.get(i));
             required.add(new LinkedHashSet<>());
         }
-        for (Case one : union.cases) {
-            for (Case other : union.cases) {
-                if (one.branch != other.branch
-                        && !differ(one.types, other.types)
-                        && !differ(one.values, other.values)) {
-                    required.get(one.branch).add(union.discriminator(one, other));
+        for (Case left : union.cases) {
+            for (Case right : union.cases) {
+                if (left.branch != right.branch
+                        && !areDisjoint(left.types, right.types)
+                        && !areDisjoint(left.values, right.values)) {
+                    required.get(left.branch).add(union.discriminator(left, right));
                 }
             }
         }
         return required;
     }
 
-    private String discriminator(Case one, Case other) {
-        return one.tags.keySet().stream()
-                .filter(name -> one.isObject() && differ(one.tags.get(name), other.tags.getOrDefault(name, Set.of())))
+    private String discriminator(Case left, Case right) {
+        return left.tags.keySet().stream()
+                .filter(name -> left.isObject() && areDisjoint(left.tags.get(name), right.tags.getOrDefault(name, Set.of())))
                 .findFirst()
                 .orElseThrow(() -> RefusedSchema.unsupported(
-                        place,
+                        path,
                         "oneOf",
                         " unless its schemas differ in type, in const or in a const property: use anyOf"));
     }
 
-    private static boolean differ(Set<?> one, Set<?> other) {
-        return !one.isEmpty() && !other.isEmpty() && Collections.disjoint(one, other);
+    private static boolean areDisjoint(Set<?> left, Set<?> right) {
+        return !left.isEmpty() && !right.isEmpty() && Collections.disjoint(left, right);
     }
 
-    private void add(int branch, JsonNode given) {
-        if (++visited > MOST_CASES) {
-            throw RefusedSchema.tooLarge("oneOf at " + place + " has more than " + MOST_CASES + " nested schemas");
+    private void add(int branch, JsonNode node) {
+        if (++visited > MAX_CASES) {
+            throw RefusedSchema.tooLarge("oneOf at " + path + " has more than " + MAX_CASES + " nested schemas");
         }
-        JsonNode schema = resolved(given);
+        JsonNode schema = resolved(node);
         JsonNode nested = schema.has("oneOf") ? schema.get("oneOf") : schema.path("anyOf");
         if (!nested.isEmpty() && !Keywords.hasAny(schema, List.of("type", "const", "enum"))) {
             budget.count(nested).forEach(option -> add(branch, option));
@@ -99,7 +99,7 @@ final class OneOf {
 
     private JsonNode resolved(JsonNode schema) {
         return schema.has("$ref") && !schema.has("const")
-                ? references.target(schema.get("$ref").asText(), place)
+                ? references.target(schema.get("$ref").asText(), path)
                 : schema;
     }
 

@@ -18,7 +18,7 @@ import org.apache.lucene.util.automaton.Transition;
  * (?P<name>} and leading flags are read too, because Pydantic copies them. Lucene's own parser has another syntax.
  */
 final class PatternParser {
-    private static final int DEEPEST = 50;
+    private static final int MAX_DEPTH = 50;
     /** The budget cost of a lookup in the Unicode tables. */
     private static final int TABLE_STEPS = 2000;
     // Until the whole pattern is read, the anchors are two characters that no text contains.
@@ -41,32 +41,32 @@ final class PatternParser {
             Pattern.compile("x\\p{XDigit}{2}|u\\p{XDigit}{4}|[ux]\\{(?:10\\p{XDigit}{4}|0?\\p{XDigit}{1,5})}|0(?!\\d)");
 
     private final String source;
-    private final boolean generous;
+    private final boolean matchInAnyValidator;
     private final Languages languages;
-    private final String place;
+    private final String path;
     private String flags = "";
-    private Matcher taken;
-    private int at;
+    private Matcher lastMatch;
+    private int position;
 
-    private PatternParser(String source, boolean generous, Languages languages, String place) {
+    private PatternParser(String source, boolean matchInAnyValidator, Languages languages, String path) {
         this.source = source;
-        this.generous = generous;
+        this.matchInAnyValidator = matchInAnyValidator;
         this.languages = languages;
-        this.place = place;
+        this.path = path;
     }
 
     /**
      * The texts that contain a match, as a deterministic automaton without dead states.
      *
-     * @param generous whether a match in one validator is enough; see {@link CharacterClass}
+     * @param matchInAnyValidator whether a match in one validator is enough; see {@link CharacterClass}
      */
-    static Automaton parse(String source, boolean generous, Languages languages, String place) {
-        PatternParser parser = new PatternParser(source, generous, languages, place);
+    static Automaton parse(String source, boolean matchInAnyValidator, Languages languages, String path) {
+        PatternParser parser = new PatternParser(source, matchInAnyValidator, languages, path);
         if (parser.take(FLAGS)) {
-            parser.flags = parser.taken.group();
+            parser.flags = parser.lastMatch.group();
         }
         Automaton match = parser.alternatives(0);
-        if (parser.at < source.length()) {
+        if (parser.position < source.length()) {
             throw parser.malformed("')' closes no group");
         }
         Automaton search = languages.sequence(List.of(languages.anyText(), match, languages.anyText()));
@@ -111,13 +111,13 @@ final class PatternParser {
     }
 
     private Automaton alternatives(int depth) {
-        if (depth > DEEPEST) {
-            throw unsupported("is too large, with groups nested more than " + DEEPEST + " levels deep");
+        if (depth > MAX_DEPTH) {
+            throw unsupported("is too large, with groups nested more than " + MAX_DEPTH + " levels deep");
         }
         List<Automaton> options = new ArrayList<>();
         do {
             List<Automaton> parts = new ArrayList<>();
-            while (at < source.length() && source.charAt(at) != '|' && source.charAt(at) != ')') {
+            while (position < source.length() && source.charAt(position) != '|' && source.charAt(position) != ')') {
                 parts.add(quantified(atom(depth)));
             }
             options.add(languages.sequence(parts));
@@ -129,16 +129,16 @@ final class PatternParser {
         if (!take(QUANTIFIER)) {
             return part;
         }
-        char sign = taken.group().charAt(0);
+        char sign = lastMatch.group().charAt(0);
         if (sign != '{') {
             return languages.repeat(part, sign == '+' ? 1 : 0, sign == '?' ? 1 : Grammar.UNBOUNDED);
         }
-        int least = count(taken.group(1));
-        int most = taken.group(2) == null ? least : count(taken.group(3));
-        if (least > most) {
+        int min = count(lastMatch.group(1));
+        int max = lastMatch.group(2) == null ? min : count(lastMatch.group(3));
+        if (min > max) {
             throw malformed("the counts are out of order");
         }
-        return languages.repeat(part, least, most);
+        return languages.repeat(part, min, max);
     }
 
     private static int count(String digits) {
@@ -147,7 +147,7 @@ final class PatternParser {
 
     private Automaton atom(int depth) {
         if (take(LOOK_AROUND)) {
-            throw unsupported("needs look-around for '" + taken.group() + "'");
+            throw unsupported("needs look-around for '" + lastMatch.group() + "'");
         }
         if (take(BACK_REFERENCE)) {
             throw unsupported("has a back-reference");
@@ -163,7 +163,7 @@ final class PatternParser {
             return group;
         }
         if (take("(")) {
-            throw unsupported("has a flag or a special group at character " + at);
+            throw unsupported("has a flag or a special group at character " + position);
         }
         if (take("^") || take("\\A")) {
             return Automata.makeChar(START);
@@ -172,27 +172,27 @@ final class PatternParser {
             return Automata.makeChar(END);
         }
         CharacterClass dot = flags.contains("s") ? CharacterClass.NONE.negated() : CharacterClass.DOT;
-        CharacterClass one = take(".") ? dot : take("[") ? bracket() : cased(character());
-        return languages.character(generous ? one.possible() : one.certain());
+        CharacterClass characterClass = take(".") ? dot : take("[") ? bracket() : cased(character());
+        return languages.character(matchInAnyValidator ? characterClass.possible() : characterClass.certain());
     }
 
-    private CharacterClass cased(CharacterClass given) {
+    private CharacterClass cased(CharacterClass characterClass) {
         if (!flags.contains("i")) {
-            return given;
+            return characterClass;
         }
-        languages.spend(Math.min(given.possible().size(), TABLE_STEPS));
-        return given.inAnyCase();
+        languages.spend(Math.min(characterClass.possible().size(), TABLE_STEPS));
+        return characterClass.inAnyCase();
     }
 
     private CharacterClass bracket() {
         boolean negated = take("^");
-        if (source.startsWith("]", at) && source.substring(at + 1).matches("(?s)[^\\[]*].*")) {
+        if (source.startsWith("]", position) && source.substring(position + 1).matches("(?s)[^\\[]*].*")) {
             throw unsupported("has a class that starts with an unescaped ']', which validators read differently");
         }
         CharacterClass all = CharacterClass.NONE;
         while (!take("]")) {
             if (take(SET_OPERATION)) {
-                throw unsupported("has '" + taken.group() + "' in a class, which validators read differently");
+                throw unsupported("has '" + lastMatch.group() + "' in a class, which validators read differently");
             }
             CharacterClass first = character();
             all = all.or(take(RANGE_DASH) ? range(first, character()) : first);
@@ -218,15 +218,15 @@ final class PatternParser {
             return CharacterClass.of(next());
         }
         if (take(PROPERTY)) {
-            CharacterClass named = property(taken.group(taken.group(1) == null ? 2 : 1));
-            return taken.group().startsWith("P") ? cased(named).negated() : named;
+            CharacterClass named = property(lastMatch.group(lastMatch.group(1) == null ? 2 : 1));
+            return lastMatch.group().startsWith("P") ? cased(named).negated() : named;
         }
         if (take(SURROGATE_PAIR)) {
             return CharacterClass.of(Character.toCodePoint(
-                    (char) Integer.parseInt(taken.group(1), 16), (char) Integer.parseInt(taken.group(2), 16)));
+                    (char) Integer.parseInt(lastMatch.group(1), 16), (char) Integer.parseInt(lastMatch.group(2), 16)));
         }
         if (take(CODE)) {
-            return CharacterClass.of(Integer.parseInt(taken.group().replaceAll("[ux{}]", ""), 16));
+            return CharacterClass.of(Integer.parseInt(lastMatch.group().replaceAll("[ux{}]", ""), 16));
         }
         int letter = next();
         return switch (letter) {
@@ -256,34 +256,34 @@ final class PatternParser {
     }
 
     private int next() {
-        if (at == source.length()) {
+        if (position == source.length()) {
             throw malformed("it ends within a class or an escape");
         }
-        int character = source.codePointAt(at);
-        at += Character.charCount(character);
+        int character = source.codePointAt(position);
+        position += Character.charCount(character);
         return character;
     }
 
     private boolean take(String text) {
-        boolean found = source.startsWith(text, at);
-        at += found ? text.length() : 0;
+        boolean found = source.startsWith(text, position);
+        position += found ? text.length() : 0;
         return found;
     }
 
     private boolean take(Pattern syntax) {
-        taken = syntax.matcher(source).region(at, source.length());
-        boolean found = taken.lookingAt();
-        at = found ? taken.end() : at;
+        lastMatch = syntax.matcher(source).region(position, source.length());
+        boolean found = lastMatch.lookingAt();
+        position = found ? lastMatch.end() : position;
         return found;
     }
 
-    private RefusedSchema unsupported(String why) {
-        return RefusedSchema.pattern(place, source, why);
+    private RefusedSchema unsupported(String reason) {
+        return RefusedSchema.pattern(path, source, reason);
     }
 
-    private RefusedSchema malformed(String why) {
+    private RefusedSchema malformed(String reason) {
         return RefusedSchema.invalid(
-                "the pattern " + RefusedSchema.quoted(source) + " at " + place,
-                "a regular expression, but at character " + at + " " + why);
+                "the pattern " + RefusedSchema.quoted(source) + " at " + path,
+                "a regular expression, but at character " + position + " " + reason);
     }
 }

@@ -27,7 +27,7 @@ final class Position {
 
     private final Grammar part;
     /** The number of bytes, parts or repetitions consumed. */
-    private final int done;
+    private final int consumed;
 
     /** The state within a computed language, which replaces the part; otherwise null. */
     private final Progress progress;
@@ -37,22 +37,22 @@ final class Position {
     /** The size of the innermost set of earlier keys, of which this position may hold its own copy. */
     private final int usedKeys;
 
-    Position(Grammar part, int done, Position then) {
-        this(part, done, null, then);
+    Position(Grammar part, int consumed, Position then) {
+        this(part, consumed, null, then);
     }
 
     Position(Progress progress, Position then) {
         this(Grammar.EMPTY, 0, progress, then);
     }
 
-    private Position(Grammar part, int done, Progress progress, Position then) {
+    private Position(Grammar part, int consumed, Progress progress, Position then) {
         this.progress = progress;
         this.part = part;
-        this.done = done;
+        this.consumed = consumed;
         this.then = then;
         this.usedKeys = progress == null && then != null ? then.usedKeys : Distinct.usedKeys(progress);
         int mixed = (System.identityHashCode(part)
-                        + 31 * done
+                        + 31 * consumed
                         + Objects.hashCode(progress)
                         + (then == null ? 0 : then.hash))
                 * 0x9e3779b1;
@@ -146,31 +146,31 @@ final class Position {
                 shared.computeIfAbsent(part.parts.get(0), inner -> new ArrayList<>())
                         .add(then);
             case SEQUENCE -> {
-                int left = part.parts.size() - done;
+                int left = part.parts.size() - consumed;
                 into.push(
                         left == 0
                                 ? then
-                                : new Position(part.parts.get(done), 0, left == 1 ? then : advanced(done + 1)));
+                                : new Position(part.parts.get(consumed), 0, left == 1 ? then : advanced(consumed + 1)));
             }
             case CHOICE -> part.parts.forEach(option -> into.push(new Position(option, 0, then)));
             case REPEAT -> {
-                if (done >= part.least) {
+                if (consumed >= part.min) {
                     into.push(then);
                 }
-                if (done < part.most) {
+                if (consumed < part.max) {
                     // Without a maximum, all counts from the minimum upward share a position.
-                    int count = part.most == Grammar.UNBOUNDED ? Math.min(done + 1, part.least) : done + 1;
+                    int count = part.max == Grammar.UNBOUNDED ? Math.min(consumed + 1, part.min) : consumed + 1;
                     into.push(new Position(part.parts.get(0), 0, advanced(count)));
                 }
             }
             case LITERAL -> {
-                if (done < part.bytes.length) {
+                if (consumed < part.bytes.length) {
                     return true;
                 }
                 into.push(then);
             }
             case TEXT_UNTIL -> {
-                if (part.least == 0) {
+                if (part.min == 0) {
                     into.push(then);
                 }
                 return true;
@@ -189,16 +189,16 @@ final class Position {
             return next == null ? null : new Position(next, then);
         }
         if (part.kind == Grammar.Kind.BYTE) {
-            return value >= part.least && value <= part.most ? then : null;
+            return value >= part.min && value <= part.max ? then : null;
         }
-        boolean fits = (part.bytes[done] & 0xFF) == value;
+        boolean fits = (part.bytes[consumed] & 0xFF) == value;
         if (part.kind == Grammar.Kind.LITERAL) {
-            return fits ? advanced(done + 1) : null;
+            return fits ? advanced(consumed + 1) : null;
         }
         if (!fits) {
             return advanced((part.bytes[0] & 0xFF) == value ? 1 : 0);
         }
-        return done + 1 < part.bytes.length ? advanced(done + 1) : new Position(part.parts.get(0), 0, then);
+        return consumed + 1 < part.bytes.length ? advanced(consumed + 1) : new Position(part.parts.get(0), 0, then);
     }
 
     /** Marks the byte values at which the result of {@link #read} may differ from that of the value before. */
@@ -208,11 +208,11 @@ final class Position {
             return;
         }
         if (part.kind == Grammar.Kind.BYTE) {
-            edges.set(part.least);
-            edges.set(part.most + 1);
+            edges.set(part.min);
+            edges.set(part.max + 1);
             return;
         }
-        int next = part.bytes[done] & 0xFF;
+        int next = part.bytes[consumed] & 0xFF;
         edges.set(next, next + 2);
         if (part.kind == Grammar.Kind.TEXT_UNTIL) {
             int first = part.bytes[0] & 0xFF;
@@ -230,19 +230,19 @@ final class Position {
         if (!(other instanceof Position that)) {
             return false;
         }
-        Position mine = this;
-        Position theirs = that;
-        while (mine != theirs) {
-            if (mine == null
-                    || theirs == null
-                    || mine.hash != theirs.hash
-                    || mine.part != theirs.part
-                    || mine.done != theirs.done
-                    || !Objects.equals(mine.progress, theirs.progress)) {
+        Position a = this;
+        Position b = that;
+        while (a != b) {
+            if (a == null
+                    || b == null
+                    || a.hash != b.hash
+                    || a.part != b.part
+                    || a.consumed != b.consumed
+                    || !Objects.equals(a.progress, b.progress)) {
                 return false;
             }
-            mine = mine.then;
-            theirs = theirs.then;
+            a = a.then;
+            b = b.then;
         }
         return true;
     }

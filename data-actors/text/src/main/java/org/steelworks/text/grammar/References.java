@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * recursive references are unsatisfiable, and each further level refers to the one before. So every value can be completed.
  */
 final class References {
-    private static final int LEVELS = 16;
+    private static final int MAX_RECURSION = 16;
     private static final Pattern PERCENT_ESCAPE = Pattern.compile("%([0-7]\\p{XDigit})");
 
     /** A reference with the keywords next to it. */
@@ -38,14 +38,14 @@ final class References {
     }
 
     /** The grammar of the whole schema. Its size is charged once, however many levels it has. */
-    Grammar unrolled(Supplier<Grammar> whole) {
+    Grammar unrolled(Supplier<Grammar> compileRoot) {
         Budget.Size before = budget.size();
-        Optional<Grammar> flat = RefusedSchema.ifSatisfiable(whole);
+        Optional<Grammar> flat = RefusedSchema.ifSatisfiable(compileRoot);
         if (flat.isPresent() && recursive.isEmpty()) {
             return flat.get();
         }
         discovering = false;
-        for (int level = 0; level < LEVELS; level++) {
+        for (int level = 0; level < MAX_RECURSION; level++) {
             budget.rewind(before);
             List<Optional<Grammar>> grammars = new ArrayList<>();
             // expanding one definition may find another
@@ -55,20 +55,20 @@ final class References {
             }
             inner = grammars;
         }
-        return whole.get();
+        return compileRoot.get();
     }
 
     /** The grammar of a schema with {@code $ref}. */
-    Grammar follow(ObjectNode schema, boolean inSet, String place) {
+    Grammar follow(ObjectNode schema, boolean inSet, String path) {
         Use use = new Use(schema.remove("$ref").asText(), schema);
         if (!recursive.contains(use)) {
             if (!expanding.contains(use)) {
-                return expand(use, place);
+                return expand(use, path);
             }
             recursive.add(use);
         }
         if (inSet) {
-            throw RefusedSchema.unsupported(place, "$ref", " to a recursive schema within uniqueItems: use a list");
+            throw RefusedSchema.unsupported(path, "$ref", " to a recursive schema within uniqueItems: use a list");
         }
         if (discovering) {
             // Throwing here would hide the rest of the schema. The result of this pass is discarded.
@@ -77,12 +77,12 @@ final class References {
         int index = recursive.indexOf(use);
         return (index < inner.size() ? inner.get(index) : Optional.<Grammar>empty())
                 .orElseThrow(() -> RefusedSchema.unsatisfiable(
-                        place,
-                        "the recursive schema " + use.reference + " has no value of at most " + LEVELS + " levels"));
+                        path,
+                        "the recursive schema " + use.reference + " has no value of at most " + MAX_RECURSION + " levels"));
     }
 
-    private Grammar expand(Use use, String place) {
-        JsonNode target = budget.count(target(use.reference, place));
+    private Grammar expand(Use use, String path) {
+        JsonNode target = budget.count(target(use.reference, path));
         expanding.add(use);
         try {
             return compiler.apply(Keywords.merged(use.keywords, target, "$ref", use.reference), use.reference);
@@ -91,9 +91,9 @@ final class References {
         }
     }
 
-    JsonNode target(String reference, String place) {
+    JsonNode target(String reference, String path) {
         if (!reference.equals("#") && !reference.startsWith("#/")) {
-            throw RefusedSchema.unsupported(place, "$ref", " outside this schema: use a pointer such as #/$defs/Name");
+            throw RefusedSchema.unsupported(path, "$ref", " outside this schema: use a pointer such as #/$defs/Name");
         }
         budget.charge(reference);
         JsonNode target = root.at(reference.substring(1));
@@ -104,7 +104,7 @@ final class References {
                             code -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 16)))));
         }
         if (target.isMissingNode()) {
-            throw RefusedSchema.invalid(place + "/$ref", "a pointer to a part of the schema, unlike " + reference);
+            throw RefusedSchema.invalid(path + "/$ref", "a pointer to a part of the schema, unlike " + reference);
         }
         return target;
     }

@@ -18,7 +18,7 @@ public final class RefusedSchema extends RuntimeException {
         UNSATISFIABLE
     }
 
-    private static final int LONGEST_QUOTE = 200;
+    private static final int MAX_QUOTE_LENGTH = 200;
 
     private final Reason reason;
 
@@ -27,22 +27,22 @@ public final class RefusedSchema extends RuntimeException {
         this.reason = reason;
     }
 
-    static RefusedSchema unsupported(String place, String keyword, String advice) {
+    static RefusedSchema unsupported(String path, String keyword, String advice) {
         return new RefusedSchema(
-                Reason.UNSUPPORTED, "the keyword '" + keyword + "' at " + place + " is not supported" + advice);
+                Reason.UNSUPPORTED, "the keyword '" + keyword + "' at " + path + " is not supported" + advice);
     }
 
-    static RefusedSchema pattern(String place, String pattern, String why) {
+    static RefusedSchema pattern(String path, String pattern, String detail) {
         return unsupported(
-                place,
+                path,
                 "pattern",
-                " with " + quoted(pattern) + ", which " + why + ": simplify it, or check it in the client");
+                " with " + quoted(pattern) + ", which " + detail + ": simplify it, or check it in the client");
     }
 
     /** The start of a user's text, for a message. */
     static String quoted(String text) {
-        boolean fits = text.codePointCount(0, text.length()) <= LONGEST_QUOTE;
-        return "'" + (fits ? text : text.substring(0, text.offsetByCodePoints(0, LONGEST_QUOTE)) + "...") + "'";
+        boolean fits = text.codePointCount(0, text.length()) <= MAX_QUOTE_LENGTH;
+        return "'" + (fits ? text : text.substring(0, text.offsetByCodePoints(0, MAX_QUOTE_LENGTH)) + "...") + "'";
     }
 
     /** The grammar of a part that may be left out; empty if it is unsatisfiable. */
@@ -57,17 +57,17 @@ public final class RefusedSchema extends RuntimeException {
         }
     }
 
-    static RefusedSchema tooLarge(String what) {
-        return new RefusedSchema(Reason.UNSUPPORTED, "the schema is too large: " + what + "; simplify it");
+    static RefusedSchema tooLarge(String detail) {
+        return new RefusedSchema(Reason.UNSUPPORTED, "the schema is too large: " + detail + "; simplify it");
     }
 
-    static RefusedSchema invalid(String place, String expected) {
-        return new RefusedSchema(Reason.INVALID, place + " must be " + expected);
+    static RefusedSchema invalid(String path, String expected) {
+        return new RefusedSchema(Reason.INVALID, path + " must be " + expected);
     }
 
-    static RefusedSchema unsatisfiable(String place, String why) {
+    static RefusedSchema unsatisfiable(String path, String detail) {
         return new RefusedSchema(
-                Reason.UNSATISFIABLE, "the schema at " + place + " is unsatisfiable: " + why + "; relax it");
+                Reason.UNSATISFIABLE, "the schema at " + path + " is unsatisfiable: " + detail + "; relax it");
     }
 
     public Reason reason() {

@@ -25,10 +25,10 @@ import java.util.stream.IntStream;
  * expanded. Not safe for several threads.
  */
 public final class SchemaCompiler {
-    private static final int MOST_BRANCHES = 256;
-    private static final int DEEPEST = 100;
+    private static final int MAX_BRANCHES = 256;
+    private static final int MAX_DEPTH = 100;
     /** Each level of sets multiplies the search for an item that is new. */
-    private static final int DEEPEST_SETS = 2;
+    private static final int MAX_SET_DEPTH = 2;
 
     private static final List<String> TYPES =
             List.of("object", "array", "string", "number", "integer", "boolean", "null");
@@ -45,7 +45,7 @@ public final class SchemaCompiler {
     private final Map<String, Integer> ranks = new HashMap<>();
 
     private References references;
-    private int sets;
+    private int setDepth;
     private int depth;
 
     /**
@@ -69,38 +69,38 @@ public final class SchemaCompiler {
         return compile(schema, JsonNodeFactory.instance.objectNode().put("type", "object"));
     }
 
-    private Grammar compile(JsonNode schema, ObjectNode also) {
+    private Grammar compile(JsonNode schema, ObjectNode extraKeywords) {
         references = new References(schema, budget, this::value);
-        Grammar grammar = references.unrolled(() -> value(Keywords.merged(also, schema, "type", "#"), "#"));
-        if (grammar.shortest() > Budget.MOST_CHARACTERS) {
-            throw RefusedSchema.tooLarge("its shortest value has more than " + Budget.MOST_CHARACTERS + " bytes");
+        Grammar grammar = references.unrolled(() -> value(Keywords.merged(extraKeywords, schema, "type", "#"), "#"));
+        if (grammar.minLength() > Budget.MAX_CHARACTERS) {
+            throw RefusedSchema.tooLarge("its shortest value has more than " + Budget.MAX_CHARACTERS + " bytes");
         }
         return grammar;
     }
 
-    Grammar value(JsonNode given, String place) {
+    Grammar value(JsonNode node, String path) {
         budget.countSchema();
-        if (depth >= DEEPEST) {
-            throw RefusedSchema.tooLarge("it is nested more than " + DEEPEST + " levels deep");
+        if (depth >= MAX_DEPTH) {
+            throw RefusedSchema.tooLarge("it is nested more than " + MAX_DEPTH + " levels deep");
         }
-        budget.count(given);
-        ObjectNode schema = Keywords.restricting(given, place);
+        budget.count(node);
+        ObjectNode schema = Keywords.restricting(node, path);
         depth++;
         try {
             if (schema.has("$ref")) {
-                return references.follow(schema, inSet(), place);
+                return references.follow(schema, inSet(), path);
             }
             for (String keyword : List.of("allOf", "anyOf", "oneOf")) {
                 if (schema.has(keyword)) {
-                    return branches(schema, keyword, place);
+                    return branches(schema, keyword, path);
                 }
             }
             if (schema.has("const") || schema.has("enum")) {
-                return listed(schema, place);
+                return enumOrConst(schema, path);
             }
             return schema.isEmpty() && !inSet()
                     ? JsonGrammar.VALUE
-                    : any(types(schema, place), type -> typed(schema, type, place));
+                    : any(types(schema, path), type -> typed(schema, type, path));
         } finally {
             depth--;
         }
@@ -108,7 +108,7 @@ public final class SchemaCompiler {
 
     /** Whether the current value is part of a set's item. Equal values must then have the same {@link NormalText}. */
     boolean inSet() {
-        return sets > 0;
+        return setDepth > 0;
     }
 
     /** The order in which properties are written. Within a set, all objects agree on it. */
@@ -120,30 +120,30 @@ public final class SchemaCompiler {
         return names.stream().sorted(Comparator.comparing(ranks::get)).toList();
     }
 
-    private Grammar branches(ObjectNode schema, String keyword, String place) {
+    private Grammar branches(ObjectNode schema, String keyword, String path) {
         JsonNode branches = schema.remove(keyword);
         if (!branches.isArray() || branches.isEmpty()) {
-            throw RefusedSchema.invalid(place + "/" + keyword, "a list of at least one schema");
+            throw RefusedSchema.invalid(path + "/" + keyword, "a list of at least one schema");
         }
-        if (branches.size() > MOST_BRANCHES) {
-            throw RefusedSchema.tooLarge(keyword + " at " + place + " has more than " + MOST_BRANCHES + " schemas");
+        if (branches.size() > MAX_BRANCHES) {
+            throw RefusedSchema.tooLarge(keyword + " at " + path + " has more than " + MAX_BRANCHES + " schemas");
         }
         if (keyword.equals("allOf")) {
             // one at a time, so that each $ref is followed before the next one is merged
             for (int i = 1; i < branches.size(); i++) {
                 schema.withArray(keyword).add(branches.get(i));
             }
-            return value(Keywords.merged(schema, budget.count(branches.get(0)), keyword, place), place);
+            return value(Keywords.merged(schema, budget.count(branches.get(0)), keyword, path), path);
         }
         List<Set<String>> tags = keyword.equals("oneOf")
-                ? OneOf.discriminators(branches, references, budget, place)
+                ? OneOf.discriminators(branches, references, budget, path)
                 : Collections.nCopies(branches.size(), Set.of());
         return any(IntStream.range(0, branches.size()).boxed().toList(), i -> {
-            String inner = place + "/" + keyword + "/" + i;
+            String childPath = path + "/" + keyword + "/" + i;
             ObjectNode tagged = schema.objectNode();
             tags.get(i).forEach(name -> tagged.withArray("required").add(name));
-            ObjectNode outer = Keywords.merged(tagged, schema, keyword, inner);
-            return value(Keywords.merged(outer, budget.count(branches.get(i)), keyword, inner), inner);
+            ObjectNode outer = Keywords.merged(tagged, schema, keyword, childPath);
+            return value(Keywords.merged(outer, budget.count(branches.get(i)), keyword, childPath), childPath);
         });
     }
 
@@ -168,33 +168,33 @@ public final class SchemaCompiler {
     }
 
     /** The grammar of a part that may be left out; empty if it is unsatisfiable. Null stands for any value. */
-    Optional<Grammar> ifSatisfiable(JsonNode schema, String place) {
-        return RefusedSchema.ifSatisfiable(() -> value(schema == null ? BooleanNode.TRUE : schema, place));
+    Optional<Grammar> ifSatisfiable(JsonNode schema, String path) {
+        return RefusedSchema.ifSatisfiable(() -> value(schema == null ? BooleanNode.TRUE : schema, path));
     }
 
-    private Grammar listed(ObjectNode schema, String place) {
+    private Grammar enumOrConst(ObjectNode schema, String path) {
         JsonNode constant = schema.remove("const");
         JsonNode values = schema.has("enum")
                 ? budget.count(schema.remove("enum"))
                 : schema.arrayNode().add(constant);
         if (!values.isArray()) {
-            throw RefusedSchema.invalid(place + "/enum", "a list");
+            throw RefusedSchema.invalid(path + "/enum", "a list");
         }
-        List<String> types = schema.has("type") ? types(schema, place) : TYPES;
-        Automaton others = schema.size() > (schema.has("type") ? 1 : 0)
-                ? new Automaton(value(schema, place), TokenTrie.NONE)
+        List<String> types = schema.has("type") ? types(schema, path) : TYPES;
+        Automaton otherKeywords = schema.size() > (schema.has("type") ? 1 : 0)
+                ? new Automaton(value(schema, path), TokenTrie.NONE)
                 : null;
         List<Grammar> options = new ArrayList<>();
         for (JsonNode value : values) {
-            Grammar literal = literal(value, place);
+            Grammar literal = literal(value, path);
             if ((constant == null || constant.equals(value))
                     && hasType(value, types)
-                    && (others == null || others.matches(value.toString()))) {
+                    && (otherKeywords == null || otherKeywords.matches(value.toString()))) {
                 options.add(literal);
             }
         }
         if (options.isEmpty()) {
-            throw RefusedSchema.unsatisfiable(place, "no value of enum or const meets its other keywords");
+            throw RefusedSchema.unsatisfiable(path, "no value of enum or const meets its other keywords");
         }
         return Grammar.choice(options);
     }
@@ -204,23 +204,23 @@ public final class SchemaCompiler {
                 || (types.contains("integer") && value.canConvertToExactIntegral());
     }
 
-    Grammar literal(JsonNode value, String place) {
+    Grammar literal(JsonNode value, String path) {
         String text = value.toString();
         budget.charge(text);
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)
                 || (value.isDouble() && Double.isInfinite(value.doubleValue()))) {
-            throw RefusedSchema.invalid(place, "free of unpaired surrogates and of numbers beyond 1e308");
+            throw RefusedSchema.invalid(path, "free of unpaired surrogates and of numbers beyond 1e308");
         }
         if (inSet() && value.isContainerNode()) {
             throw RefusedSchema.unsupported(
-                    place, "uniqueItems", " around an enum or const of objects or arrays: use a list");
+                    path, "uniqueItems", " around an enum or const of objects or arrays: use a list");
         }
         return Grammar.literal(
                 inSet() && value.isNumber() ? value.decimalValue().toPlainString() : text);
     }
 
     /** Without {@code type}, the other keywords imply one. */
-    private List<String> types(ObjectNode schema, String place) {
+    private List<String> types(ObjectNode schema, String path) {
         JsonNode type = schema.get("type");
         if (schema.isEmpty()) {
             return SCALARS;
@@ -237,76 +237,76 @@ public final class SchemaCompiler {
         Set<String> types = new LinkedHashSet<>();
         (type.isArray() ? budget.count(type) : List.of(type)).forEach(name -> types.add(name.asText()));
         if (types.isEmpty() || !TYPES.containsAll(types)) {
-            throw RefusedSchema.invalid(place + "/type", "one or more of " + String.join(", ", TYPES));
+            throw RefusedSchema.invalid(path + "/type", "one or more of " + String.join(", ", TYPES));
         }
         return List.copyOf(types);
     }
 
-    private Grammar typed(ObjectNode schema, String type, String place) {
+    private Grammar typed(ObjectNode schema, String type, String path) {
         return switch (type) {
-            case "object" -> new ObjectSchema(this, schema, place).grammar();
-            case "array" -> array(schema, place);
-            case "string" -> strings.compile(schema, place);
+            case "object" -> new ObjectSchema(this, schema, path).grammar();
+            case "array" -> array(schema, path);
+            case "string" -> strings.compile(schema, path);
             case "boolean" -> JsonGrammar.BOOLEAN;
             case "null" -> JsonGrammar.NULL;
-            default -> number(schema, type.equals("integer"), place);
+            default -> number(schema, type.equals("integer"), path);
         };
     }
 
-    private Grammar array(ObjectNode schema, String place) {
-        int least = Keywords.size(schema, "minItems", 0, place);
-        int most = Keywords.size(schema, "maxItems", Grammar.UNBOUNDED, place);
+    private Grammar array(ObjectNode schema, String path) {
+        int minItems = Keywords.size(schema, "minItems", 0, path);
+        int maxItems = Keywords.size(schema, "maxItems", Grammar.UNBOUNDED, path);
         JsonNode prefix = schema.path("prefixItems");
         if (!prefix.isArray() && !prefix.isMissingNode()) {
-            throw RefusedSchema.invalid(place + "/prefixItems", "a list of schemas");
+            throw RefusedSchema.invalid(path + "/prefixItems", "a list of schemas");
         }
-        if (schema.has("uniqueItems") && most > 1 && least <= most) {
-            return set(schema, least, most, place);
+        if (schema.has("uniqueItems") && maxItems > 1 && minItems <= maxItems) {
+            return set(schema, minItems, maxItems, path);
         }
         List<Grammar> first = new ArrayList<>();
-        for (int i = 0; i < Math.min(most, prefix.size()); i++) {
-            ifSatisfiable(prefix.get(i), place + "/prefixItems/" + i).ifPresent(first::add);
-            most = first.size() > i ? most : i;
+        for (int i = 0; i < Math.min(maxItems, prefix.size()); i++) {
+            ifSatisfiable(prefix.get(i), path + "/prefixItems/" + i).ifPresent(first::add);
+            maxItems = first.size() > i ? maxItems : i;
         }
-        Optional<Grammar> other = ifSatisfiable(schema.get("items"), place + "/items");
-        most = other.isPresent() ? most : Math.min(most, first.size());
-        if (least > most) {
-            throw RefusedSchema.unsatisfiable(place, "minItems is " + least + ", but maxItems and items allow " + most);
+        Optional<Grammar> other = ifSatisfiable(schema.get("items"), path + "/items");
+        maxItems = other.isPresent() ? maxItems : Math.min(maxItems, first.size());
+        if (minItems > maxItems) {
+            throw RefusedSchema.unsatisfiable(path, "minItems is " + minItems + ", but maxItems and items allow " + maxItems);
         }
-        return JsonGrammar.array(first, other.orElse(JsonGrammar.NULL), least, most);
+        return JsonGrammar.array(first, other.orElse(JsonGrammar.NULL), minItems, maxItems);
     }
 
-    private Grammar set(ObjectNode schema, int least, int most, String place) {
+    private Grammar set(ObjectNode schema, int minItems, int maxItems, String path) {
         if (!schema.get("uniqueItems").isBoolean()) {
-            throw RefusedSchema.invalid(place + "/uniqueItems", "true or false");
+            throw RefusedSchema.invalid(path + "/uniqueItems", "true or false");
         }
-        if (schema.has("prefixItems") || sets == DEEPEST_SETS) {
+        if (schema.has("prefixItems") || setDepth == MAX_SET_DEPTH) {
             throw RefusedSchema.unsupported(
-                    place, "uniqueItems", " for a tuple, or within " + DEEPEST_SETS + " other sets: remove it");
+                    path, "uniqueItems", " for a tuple, or within " + MAX_SET_DEPTH + " other sets: remove it");
         }
-        if (sets++ == 0) {
+        if (setDepth++ == 0) {
             ranks.clear();
         }
         Optional<Grammar> item;
         try {
-            item = ifSatisfiable(schema.get("items"), place + "/items");
+            item = ifSatisfiable(schema.get("items"), path + "/items");
         } finally {
-            sets--;
+            setDepth--;
         }
-        if (item.isEmpty() && least > 0) {
-            throw RefusedSchema.unsatisfiable(place, "minItems is " + least + ", but no item is allowed");
+        if (item.isEmpty() && minItems > 0) {
+            throw RefusedSchema.unsatisfiable(path, "minItems is " + minItems + ", but no item is allowed");
         }
-        return item.map(key -> Distinct.of(List.of(new Distinct.Entry(key, Grammar.EMPTY)), least, most, budget, place))
-                .map(items -> JsonGrammar.enclosed("[", items, least == 0, "]"))
+        return item.map(key -> Distinct.of(List.of(new Distinct.Entry(key, Grammar.EMPTY)), minItems, maxItems, budget, path))
+                .map(items -> JsonGrammar.enclosed("[", items, minItems == 0, "]"))
                 .orElse(Grammar.literal("[]"));
     }
 
-    private Grammar number(ObjectNode schema, boolean integers, String place) {
+    private Grammar number(ObjectNode schema, boolean integers, String path) {
         if (!inSet() && !Keywords.hasAny(schema, Keywords.NUMBERS)) {
             return integers ? JsonGrammar.INTEGER : JsonGrammar.NUMBER;
         }
         return numbers.computeIfAbsent(
                 new NumberKey(Keywords.NUMBERS.stream().map(schema::path).toList(), integers, inSet()),
-                key -> NumberRange.compile(schema, integers, inSet(), place));
+                key -> NumberRange.compile(schema, integers, inSet(), path));
     }
 }

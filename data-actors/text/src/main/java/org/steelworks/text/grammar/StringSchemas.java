@@ -11,14 +11,14 @@ import org.apache.lucene.util.automaton.Operations;
 
 /** Compiles the {@code pattern}, {@code format} and length keywords of strings. Each combination is cached. */
 final class StringSchemas {
-    private static final int LONGEST_PATTERN = 4096;
+    private static final int MAX_PATTERN_LENGTH = 4096;
     /** The automata of the patterns of {@link Formats}. */
     private static final Map<String, Automaton> FORMATS = new ConcurrentHashMap<>();
 
     /** A pattern that a string must match, or must not match. */
     record Condition(String pattern, boolean matches) {}
 
-    private record Key(List<Condition> conditions, String format, int least, int most) {}
+    private record Key(List<Condition> conditions, String format, int minLength, int maxLength) {}
 
     private final Map<Key, Optional<Grammar>> grammars = new HashMap<>();
     private final Map<Condition, Automaton> automata = new HashMap<>();
@@ -28,52 +28,52 @@ final class StringSchemas {
         this.budget = budget;
     }
 
-    Grammar compile(ObjectNode schema, String place) {
-        int least = Keywords.size(schema, "minLength", 0, place);
-        int most = Keywords.size(schema, "maxLength", Grammar.UNBOUNDED, place);
-        if (least > most) {
-            throw RefusedSchema.unsatisfiable(place, "minLength is greater than maxLength");
+    Grammar compile(ObjectNode schema, String path) {
+        int minLength = Keywords.size(schema, "minLength", 0, path);
+        int maxLength = Keywords.size(schema, "maxLength", Grammar.UNBOUNDED, path);
+        if (minLength > maxLength) {
+            throw RefusedSchema.unsatisfiable(path, "minLength is greater than maxLength");
         }
         if (!schema.has("pattern") && !schema.has("format")) {
-            return JsonGrammar.string(least, most);
+            return JsonGrammar.string(minLength, maxLength);
         }
-        List<Condition> conditions = Keywords.conditions(schema.path("pattern"), place);
+        List<Condition> conditions = Keywords.conditions(schema.path("pattern"), path);
         return grammars.computeIfAbsent(
-                        new Key(conditions, schema.path("format").asText(), least, most), key -> grammar(key, place))
-                .orElseThrow(() -> RefusedSchema.unsatisfiable(place, "no string fits its pattern, format and length"));
+                        new Key(conditions, schema.path("format").asText(), minLength, maxLength), key -> grammar(key, path))
+                .orElseThrow(() -> RefusedSchema.unsatisfiable(path, "no string fits its pattern, format and length"));
     }
 
     /** Whether a text meets a condition in all validators. */
-    boolean meets(String text, Condition condition, String place) {
-        languages(condition.pattern, place).spend(1 + text.length());
-        Automaton language = automaton(condition, place);
+    boolean meets(String text, Condition condition, String path) {
+        languages(condition.pattern, path).spend(1 + text.length());
+        Automaton language = automaton(condition, path);
         return language.getNumStates() > 0 && Operations.run(language, text);
     }
 
-    private Optional<Grammar> grammar(Key key, String place) {
-        boolean alone = key.conditions.isEmpty();
-        Languages languages = alone
+    private Optional<Grammar> grammar(Key key, String path) {
+        boolean formatOnly = key.conditions.isEmpty();
+        Languages languages = formatOnly
                 ? new Languages(
                         budget,
-                        () -> RefusedSchema.tooLarge("the format and length at " + place + " need too many states"))
-                : languages(key.conditions.get(0).pattern, place);
-        Optional<Automaton> format = Formats.pattern(key.format, alone).map(StringSchemas::format);
+                        () -> RefusedSchema.tooLarge("the format and length at " + path + " need too many states"))
+                : languages(key.conditions.get(0).pattern, path);
+        Optional<Automaton> format = Formats.pattern(key.format, formatOnly).map(StringSchemas::format);
         // zod has many formats of its own, and defines each by the pattern next to it
         Automaton language = key.conditions.stream()
-                .map(condition -> automaton(condition, place))
-                .reduce(languages::both)
+                .map(condition -> automaton(condition, path))
+                .reduce(languages::intersect)
                 .or(() -> format)
                 .orElseThrow(() -> RefusedSchema.unsupported(
-                        place,
+                        path,
                         "format",
                         " with " + RefusedSchema.quoted(key.format) + ": add a pattern, remove it, or use one of "
                                 + String.join(", ", Formats.names())));
-        if (!alone && format.isPresent()) {
-            Automaton both = languages.both(language, format.get());
+        if (!formatOnly && format.isPresent()) {
+            Automaton intersection = languages.intersect(language, format.get());
             // early versions of zod 4 write the format time, which has an offset, next to a pattern that forbids one
-            language = key.format.equals("time") && Operations.isEmpty(both) ? language : both;
+            language = key.format.equals("time") && Operations.isEmpty(intersection) ? language : intersection;
         }
-        return MatchingStrings.grammar(language, key.least, key.most, languages);
+        return MatchingStrings.grammar(language, key.minLength, key.maxLength, languages);
     }
 
     private static Automaton format(String pattern) {
@@ -81,29 +81,29 @@ final class StringSchemas {
                 pattern, key -> new StringSchemas(new Budget()).automaton(new Condition(key, true), "#"));
     }
 
-    private Automaton automaton(Condition condition, String place) {
-        if (condition.pattern.length() > LONGEST_PATTERN) {
+    private Automaton automaton(Condition condition, String path) {
+        if (condition.pattern.length() > MAX_PATTERN_LENGTH) {
             throw RefusedSchema.pattern(
-                    place, condition.pattern, "is too large, with more than " + LONGEST_PATTERN + " characters");
+                    path, condition.pattern, "is too large, with more than " + MAX_PATTERN_LENGTH + " characters");
         }
         return automata.computeIfAbsent(condition, key -> {
             budget.charge(key.pattern);
-            Languages languages = languages(key.pattern, place);
+            Languages languages = languages(key.pattern, path);
             if (!key.matches) {
-                return languages.others(PatternParser.parse(key.pattern, true, languages, place));
+                return languages.complement(PatternParser.parse(key.pattern, true, languages, path));
             }
             return ClientPatterns.rewritten(key.pattern).stream()
-                    .map(pattern -> PatternParser.parse(pattern, false, languages, place))
-                    .reduce(languages::both)
+                    .map(pattern -> PatternParser.parse(pattern, false, languages, path))
+                    .reduce(languages::intersect)
                     .orElseThrow();
         });
     }
 
-    private Languages languages(String pattern, String place) {
+    private Languages languages(String pattern, String path) {
         return new Languages(
                 budget,
                 () -> RefusedSchema.pattern(
-                        place,
+                        path,
                         pattern,
                         "is too large as an automaton, alone or with the patterns before it (anchors and maxLength instead of counts make it smaller)"));
     }

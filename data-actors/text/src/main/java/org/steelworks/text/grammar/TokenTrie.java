@@ -19,8 +19,8 @@ public final class TokenTrie {
     private final int[] depths;
     private final int[] skips;
     private final int[] firstIds;
-    private final int longest;
-    private final int words;
+    private final int maxTokenLength;
+    private final int maskWords;
     private final Map<Integer, byte[]> withComma = new HashMap<>();
 
     /** @param tokens the bytes of each id; empty for a token that is never allowed */
@@ -28,17 +28,17 @@ public final class TokenTrie {
         ids = IntStream.range(0, tokens.size())
                 .filter(id -> tokens.get(id).length > 0)
                 .boxed()
-                .sorted((one, other) -> Arrays.compareUnsigned(tokens.get(one), tokens.get(other)))
+                .sorted((a, b) -> Arrays.compareUnsigned(tokens.get(a), tokens.get(b)))
                 .mapToInt(Integer::intValue)
                 .toArray();
-        longest = tokens.stream().mapToInt(token -> token.length).max().orElse(0);
-        words = tokens.size() / Long.SIZE + 1;
+        maxTokenLength = tokens.stream().mapToInt(token -> token.length).max().orElse(0);
+        maskWords = tokens.size() / Long.SIZE + 1;
         int[] shared = new int[ids.length];
         int count = 0;
         for (int i = 0; i < ids.length; i++) {
             byte[] token = tokens.get(ids[i]);
-            int differs = i == 0 ? 0 : Arrays.mismatch(tokens.get(ids[i - 1]), token);
-            shared[i] = differs < 0 ? token.length : differs;
+            int mismatch = i == 0 ? 0 : Arrays.mismatch(tokens.get(ids[i - 1]), token);
+            shared[i] = mismatch < 0 ? token.length : mismatch;
             if (IntStream.range(0, token.length).anyMatch(at -> token[at] == ',')) {
                 withComma.put(ids[i], token.clone());
             }
@@ -49,7 +49,7 @@ public final class TokenTrie {
         skips = new int[count];
         firstIds = new int[count + 1];
         Arrays.fill(skips, count);
-        int[] path = new int[longest];
+        int[] path = new int[maxTokenLength];
         int length = 0;
         int node = 0;
         for (int i = 0; i < ids.length; i++) {
@@ -74,8 +74,8 @@ public final class TokenTrie {
 
     /** The ids of the tokens that an automaton can read from a state. */
     BitSet walk(Automaton.State from, Automaton automaton) {
-        long[] allowed = new long[words];
-        Automaton.State[] path = new Automaton.State[longest + 1];
+        long[] allowed = new long[maskWords];
+        Automaton.State[] path = new Automaton.State[maxTokenLength + 1];
         path[0] = from;
         int node = 0;
         while (node < values.length) {

@@ -45,7 +45,7 @@ record Adoption(OpenElements open, FormattingElements formatting) {
             return false;
         }
         Element reopened = closed.copy();
-        reopened.place = block.place;
+        reopened.insertionPoint = block.insertionPoint;
         reopened.lastText = block.lastText;
         block.lastText = null;
         formatting.removeAt(index);
@@ -74,7 +74,7 @@ record Adoption(OpenElements open, FormattingElements formatting) {
                 bookmark -= index < bookmark ? 1 : 0;
             } else {
                 Element copy = node.copy();
-                copy.place = node.place;
+                copy.insertionPoint = node.insertionPoint;
                 formatting.replace(index, copy);
                 open.replace(node, copy);
                 bookmark = last == block ? index + 1 : bookmark;

@@ -75,9 +75,9 @@ final class ByteBuilder {
         return Arrays.copyOf(bytes, size);
     }
 
-    private void grow(int more) {
-        if (bytes.length - size < more) {
-            bytes = Arrays.copyOf(bytes, Math.max(bytes.length + (bytes.length >> 1), size + more));
+    private void grow(int extraBytes) {
+        if (bytes.length - size < extraBytes) {
+            bytes = Arrays.copyOf(bytes, Math.max(bytes.length + (bytes.length >> 1), size + extraBytes));
         }
     }
 }

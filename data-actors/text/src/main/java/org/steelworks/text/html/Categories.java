@@ -50,10 +50,10 @@ final class Categories {
     /** The category bits of an element. */
     static int of(String name, Namespace namespace) {
         if (namespace != Namespace.HTML) {
-            boolean inside = namespace == Namespace.SVG
+            boolean isIntegrationPoint = namespace == Namespace.SVG
                     ? SVG_HTML.contains(name)
                     : MATHML_TEXT.contains(name) || name.equals("annotation-xml");
-            return inside ? SPECIAL | SCOPE | BUTTON_SCOPE | LIST_SCOPE | ITEM_SCOPE : 0;
+            return isIntegrationPoint ? SPECIAL | SCOPE | BUTTON_SCOPE | LIST_SCOPE | ITEM_SCOPE : 0;
         }
         return HTML.getOrDefault(name, 0);
     }

@@ -17,8 +17,8 @@ import org.jsoup.nodes.Entities;
 final class CharacterReferences {
     static final int REPLACEMENT = 0xFFFD;
 
-    private static final int LONGEST_NAME = 32;
-    private static final int LONGEST_LEGACY_NAME = 6;
+    private static final int MAX_NAME_LENGTH = 32;
+    private static final int MAX_LEGACY_NAME_LENGTH = 6;
     private static final int TOO_LARGE = Character.MAX_CODE_POINT + 1;
     private static final Charset WINDOWS_1252 = Charset.forName("windows-1252");
 
@@ -156,13 +156,13 @@ final class CharacterReferences {
             int c = new String(new byte[] {(byte) number}, WINDOWS_1252).charAt(0);
             return c == REPLACEMENT ? number : c;
         }
-        boolean lost = number == 0 || (number >= 0xD800 && number <= 0xDFFF) || number == TOO_LARGE;
-        return lost ? REPLACEMENT : number;
+        boolean invalid = number == 0 || (number >= 0xD800 && number <= 0xDFFF) || number == TOO_LARGE;
+        return invalid ? REPLACEMENT : number;
     }
 
     private int named(int from, int mark) {
         int end = from;
-        while (end < to && end - from < LONGEST_NAME && AsciiBytes.isLetterOrDigit(html[end])) {
+        while (end < to && end - from < MAX_NAME_LENGTH && AsciiBytes.isLetterOrDigit(html[end])) {
             end++;
         }
         String run = new String(html, from, end - from, StandardCharsets.ISO_8859_1);
@@ -173,7 +173,7 @@ final class CharacterReferences {
                 return end + 1;
             }
         }
-        for (int length = Math.min(LONGEST_LEGACY_NAME, run.length()); length > 1; length--) {
+        for (int length = Math.min(MAX_LEGACY_NAME_LENGTH, run.length()); length > 1; length--) {
             String name = run.substring(0, length);
             if (Entities.isBaseNamedEntity(name)) {
                 replace(mark, Entities.getByName(name));

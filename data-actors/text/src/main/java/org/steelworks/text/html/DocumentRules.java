@@ -210,14 +210,14 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
             tree.mode = Mode.AFTER_AFTER_BODY;
             return false;
         }
-        return behindBody(token);
+        return handleAfterBody(token);
     }
 
     boolean afterAfterBody(HtmlToken token) {
-        return behindBody(token);
+        return handleAfterBody(token);
     }
 
-    private boolean behindBody(HtmlToken token) {
+    private boolean handleAfterBody(HtmlToken token) {
         if (token.isClosing()) {
             return reopenBody();
         }
@@ -248,7 +248,7 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
             case "frameset" -> tree.insert(token);
             case "frame" -> tree.insertAndPop(token);
             default -> {
-                return behindFrameset(token);
+                return handleAfterFrameset(token);
             }
         }
         return false;
@@ -261,7 +261,7 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
             }
             return false;
         }
-        return behindFrameset(token);
+        return handleAfterFrameset(token);
     }
 
     boolean afterAfterFrameset(HtmlToken token) {
@@ -272,10 +272,10 @@ record DocumentRules(Tree tree, TreeBuilder rules) {
             TokenText space = token.isBlank() ? token.text() : token.text().splitLeadingSpace();
             return space != null && rules.inBody(HtmlToken.text(space, false, true, false));
         }
-        return behindFrameset(token);
+        return handleAfterFrameset(token);
     }
 
-    private boolean behindFrameset(HtmlToken token) {
+    private boolean handleAfterFrameset(HtmlToken token) {
         return switch (token.name()) {
             case "html" -> rules.inBody(token);
             case "noframes" -> inHead(token);

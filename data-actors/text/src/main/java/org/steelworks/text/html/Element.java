@@ -35,13 +35,13 @@ final class Element {
     int index = CLOSED;
 
     /** An ID shared by consecutive SVG and MathML elements on the stack, with no HTML element between them. */
-    int run;
+    int foreignRun;
 
     /** Whether it is in the list of active formatting elements. */
     boolean formatting;
 
     /** The element's next text is inserted directly before this piece. Null outside the body. */
-    TextPiece place;
+    TextPiece insertionPoint;
 
     /** The last child if it is a text node, and otherwise null. */
     TextPiece lastText;
@@ -103,12 +103,12 @@ final class Element {
     }
 
     /** Whether this is a MathML text integration point, in which text and most tags are parsed as HTML. */
-    boolean isTextPoint() {
+    boolean isTextIntegrationPoint() {
         return namespace == Namespace.MATHML && Categories.MATHML_TEXT.contains(name);
     }
 
     /** Whether this is an HTML integration point: an SVG or MathML element whose content is parsed as HTML. */
-    boolean isHtmlPoint() {
+    boolean isHtmlIntegrationPoint() {
         if (namespace == Namespace.SVG) {
             return Categories.SVG_HTML.contains(name);
         }

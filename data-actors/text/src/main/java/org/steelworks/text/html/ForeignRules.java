@@ -41,7 +41,7 @@ record ForeignRules(Tree tree, TreeBuilder rules) {
         do {
             tree.open.pop();
             current = tree.open.current();
-        } while (!current.isTextPoint() && !current.isHtmlPoint() && !current.isHtml());
+        } while (!current.isTextIntegrationPoint() && !current.isHtmlIntegrationPoint() && !current.isHtml());
         return true;
     }
 

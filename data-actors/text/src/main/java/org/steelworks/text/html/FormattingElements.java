@@ -16,7 +16,7 @@ import java.util.List;
 final class FormattingElements {
     static final int LIMIT = 32;
 
-    private static final int EQUAL_ELEMENTS = 3;
+    private static final int MAX_EQUAL_ELEMENTS = 3;
 
     private final Deque<List<Element>> sections = new ArrayDeque<>();
 
@@ -63,7 +63,7 @@ final class FormattingElements {
                 oldest = i;
             }
         }
-        if (equal >= EQUAL_ELEMENTS) {
+        if (equal >= MAX_EQUAL_ELEMENTS) {
             removeAt(oldest);
         } else if (recent.size() == LIMIT) {
             removeAt(0);
@@ -72,16 +72,16 @@ final class FormattingElements {
         recent.add(element);
     }
 
-    private static boolean isLike(Element one, Element other) {
-        if (!one.name().equals(other.name())
-                || one.attributes().size() != other.attributes().size()) {
+    private static boolean isLike(Element left, Element right) {
+        if (!left.name().equals(right.name())
+                || left.attributes().size() != right.attributes().size()) {
             return false;
         }
-        for (int i = 0; i < one.attributes().size(); i += 2) {
-            if (!one.attributes().get(i).equals(other.attributes().get(i))
-                    || !one.attributes()
+        for (int i = 0; i < left.attributes().size(); i += 2) {
+            if (!left.attributes().get(i).equals(right.attributes().get(i))
+                    || !left.attributes()
                             .get(i + 1)
-                            .equalsIgnoreCase(other.attributes().get(i + 1))) {
+                            .equalsIgnoreCase(right.attributes().get(i + 1))) {
                 return false;
             }
         }
@@ -109,9 +109,9 @@ final class FormattingElements {
         recent().add(index, element);
     }
 
-    void replace(int index, Element by) {
+    void replace(int index, Element replacement) {
         recent().get(index).formatting = false;
-        by.formatting = true;
-        recent().set(index, by);
+        replacement.formatting = true;
+        recent().set(index, replacement);
     }
 }

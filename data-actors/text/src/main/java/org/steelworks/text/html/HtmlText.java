@@ -71,10 +71,10 @@ public final class HtmlText {
     }
 
     private static byte[] utf8(String text) {
-        return hasHalfPair(text) ? withoutHalfPairs(text) : text.getBytes(StandardCharsets.UTF_8);
+        return hasLoneSurrogate(text) ? withoutLoneSurrogates(text) : text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static boolean hasHalfPair(String text) {
+    private static boolean hasLoneSurrogate(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (Character.isSurrogate(text.charAt(i))) {
                 if (!isPair(text, i)) {
@@ -86,7 +86,7 @@ public final class HtmlText {
         return false;
     }
 
-    private static byte[] withoutHalfPairs(String text) {
+    private static byte[] withoutLoneSurrogates(String text) {
         try {
             ByteBuffer bytes = StandardCharsets.UTF_8
                     .newEncoder()

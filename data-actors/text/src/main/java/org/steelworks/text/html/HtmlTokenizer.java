@@ -26,7 +26,7 @@ final class HtmlTokenizer {
     private boolean nul;
 
     /** Whether the text since the last token is discarded, which happens after an empty CDATA section. */
-    private boolean lost;
+    private boolean discardText;
 
     private HtmlTokenizer(byte[] html, TokenSink sink) {
         this.html = html;
@@ -37,9 +37,9 @@ final class HtmlTokenizer {
     static void run(byte[] html, TokenSink sink) {
         HtmlTokenizer tokenizer = new HtmlTokenizer(html, sink);
         while (tokenizer.at < html.length) {
-            String last = tokenizer.next();
-            while (last != null && tokenizer.at < html.length) {
-                last = tokenizer.special(last);
+            String textElement = tokenizer.next();
+            while (textElement != null && tokenizer.at < html.length) {
+                textElement = tokenizer.textOnlyContent(textElement);
             }
         }
         sink.accept(HtmlToken.of(HtmlToken.END));
@@ -51,19 +51,19 @@ final class HtmlTokenizer {
             if (html[at] != '<') {
                 data();
             } else {
-                int less = at++;
+                int tagStart = at++;
                 if (at == html.length) {
-                    endBehindLess();
+                    endAfterLessThan();
                     return null;
                 }
                 byte b = html[at];
                 if (AsciiBytes.isLetter(b)) {
-                    flush(less);
+                    flush(tagStart);
                     from = at;
                     return tag(false);
                 }
                 if (b == '!' || b == '?') {
-                    flush(less);
+                    flush(tagStart);
                     at += b == '!' ? 1 : 0;
                     from = at;
                     if (b == '?') {
@@ -78,13 +78,13 @@ final class HtmlTokenizer {
                     if (at == html.length) {
                         blank = false;
                     } else if (AsciiBytes.isLetter(html[at])) {
-                        flush(less);
+                        flush(tagStart);
                         from = at;
                         return tag(true);
                     } else if (html[at] == '>') {
                         at++;
                     } else {
-                        flush(less);
+                        flush(tagStart);
                         from = at;
                         bogusComment();
                         return null;
@@ -112,7 +112,7 @@ final class HtmlTokenizer {
         at = end;
     }
 
-    private void endBehindLess() {
+    private void endAfterLessThan() {
         if (from == 0) {
             blank = false;
             flush(html.length);
@@ -123,7 +123,7 @@ final class HtmlTokenizer {
 
     /** Emits the pending text up to {@code end}, if there is any. */
     private void flush(int end) {
-        if (!lost && end > from) {
+        if (!discardText && end > from) {
             emit(HtmlToken.text(CharacterReferences.decode(html, from, end, true), false, blank, nul));
         }
     }
@@ -134,7 +134,7 @@ final class HtmlTokenizer {
         from = at;
         blank = true;
         nul = false;
-        lost = false;
+        discardText = false;
     }
 
     /** Reads a tag, starting at its name. */
@@ -143,7 +143,7 @@ final class HtmlTokenizer {
             at++;
         }
         if (at == html.length) {
-            if (!lost) {
+            if (!discardText) {
                 TokenText name = CharacterReferences.decode(html, from, at, true);
                 emit(HtmlToken.text(name, closing, !closing && blank, false));
             }
@@ -155,9 +155,9 @@ final class HtmlTokenizer {
     /** Reads the rest of a tag after its name. */
     private String attributes(String name, boolean closing) {
         TagReader reader = new TagReader(html, at, Element.keepsAttributes(name));
-        boolean whole = reader.read();
+        boolean complete = reader.read();
         at = reader.end();
-        if (!whole) {
+        if (!complete) {
             return null;
         }
         emit(HtmlToken.tag(name, closing, reader.isSelfClosing(), reader.attributes()));
@@ -174,7 +174,7 @@ final class HtmlTokenizer {
             doctype();
         } else if (new String(html, from, OPENS_CDATA.length(), StandardCharsets.ISO_8859_1).equals(OPENS_CDATA)
                 && sink.isForeign()) {
-            section();
+            cdataSection();
         } else {
             bogusComment();
         }
@@ -245,7 +245,7 @@ final class HtmlTokenizer {
      * Reads a CDATA section and decodes its references. After an empty section, the text up to the next tag is
      * discarded.
      */
-    private void section() {
+    private void cdataSection() {
         int text = from + OPENS_CDATA.length();
         int end = text;
         while (end < html.length && !(html[end] == '>' && html[end - 1] == ']' && html[end - 2] == ']')) {
@@ -258,19 +258,19 @@ final class HtmlTokenizer {
         } else {
             from = at;
             blank = false;
-            lost = true;
+            discardText = true;
         }
     }
 
     /** Reads the content of an element that has no markup inside, and its end tag. */
-    private String special(String name) {
+    private String textOnlyContent(String name) {
         if (content == Content.PLAIN) {
             int text = at;
             at = html.length;
             emit(HtmlToken.text(CharacterReferences.plain(html, text, at), false, false, false));
             return null;
         }
-        return content == Content.SCRIPT ? script(name) : unmarked(name);
+        return content == Content.SCRIPT ? script(name) : rawText(name);
     }
 
     private String script(String name) {
@@ -289,7 +289,7 @@ final class HtmlTokenizer {
      * reference decoding. After such a tag, the content is lost if the document ends with {@code <} or inside an end
      * tag.
      */
-    private String unmarked(String name) {
+    private String rawText(String name) {
         int text = at;
         boolean otherTag = false;
         boolean references = content == Content.ESCAPABLE;
@@ -306,7 +306,7 @@ final class HtmlTokenizer {
                 if (at < html.length && at > nameFrom && endsName(html[at])) {
                     if (name.equals(AsciiBytes.lowerCase(html, nameFrom, at))) {
                         if (nameFrom - 2 > text) {
-                            emit(unmarkedText(text, nameFrom - 2, references));
+                            emit(rawTextToken(text, nameFrom - 2, references));
                         }
                         return attributes(name, true);
                     }
@@ -320,7 +320,7 @@ final class HtmlTokenizer {
                 return null;
             }
         }
-        emit(unmarkedText(text, html.length, references));
+        emit(rawTextToken(text, html.length, references));
         return null;
     }
 
@@ -328,7 +328,7 @@ final class HtmlTokenizer {
         return AsciiBytes.isSpace(b) || b == '/' || b == '>';
     }
 
-    private HtmlToken unmarkedText(int text, int end, boolean references) {
+    private HtmlToken rawTextToken(int text, int end, boolean references) {
         TokenText decoded = references
                 ? CharacterReferences.decode(html, text, end, false)
                 : CharacterReferences.plain(html, text, end);

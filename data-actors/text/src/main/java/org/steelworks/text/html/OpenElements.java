@@ -62,7 +62,7 @@ final class OpenElements {
         }
         if (!element.isHtml()) {
             Element current = current();
-            element.run = current == null || current.isHtml() ? ++runs : current.run;
+            element.foreignRun = current == null || current.isHtml() ? ++runs : current.foreignRun;
         }
         element.index = size;
         stack[size++] = element;
@@ -154,7 +154,7 @@ final class OpenElements {
     Element lastForeign(String name) {
         Element last = last(foreign.getOrDefault(name, NONE));
         Element current = current();
-        return last != null && !current.isHtml() && last.run == current.run ? last : null;
+        return last != null && !current.isHtml() && last.foreignRun == current.foreignRun ? last : null;
     }
 
     /** The topmost element of a group, null if there is none. */
@@ -216,21 +216,21 @@ final class OpenElements {
     }
 
     /** Puts a new formatting element into the slot of an open one of the same name. */
-    void replace(Element element, Element by) {
-        by.index = element.index;
-        stack[by.index] = by;
+    void replace(Element element, Element replacement) {
+        replacement.index = element.index;
+        stack[replacement.index] = replacement;
         element.index = Element.CLOSED;
-        insert(html.get(by.name()), by);
+        insert(html.get(replacement.name()), replacement);
     }
 
     /**
-     * Removes the formatting element {@code out}, and inserts {@code in} directly above {@code under}, which must be
-     * above {@code out}.
+     * Removes the formatting element {@code removed}, and inserts {@code inserted} directly above {@code anchor}, which must be
+     * above {@code removed}.
      */
-    void move(Element out, Element in, Element under) {
-        int top = under.index;
-        int bottom = out.index;
-        remove(out);
+    void move(Element removed, Element inserted, Element anchor) {
+        int top = anchor.index;
+        int bottom = removed.index;
+        remove(removed);
         List<Element> between = new ArrayList<>();
         for (int i = bottom + 1; i <= top; i++) {
             if (stack[i] != null) {
@@ -243,10 +243,10 @@ final class OpenElements {
             stack[slot] = between.get(i);
             between.get(i).index = slot;
         }
-        stack[top] = in;
-        in.index = top;
+        stack[top] = inserted;
+        inserted.index = top;
         size = Math.max(size, top + 1);
-        insert(html.get(in.name()), in);
+        insert(html.get(inserted.name()), inserted);
     }
 
     private static void insert(List<Element> list, Element element) {

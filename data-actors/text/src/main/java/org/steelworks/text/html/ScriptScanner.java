@@ -40,7 +40,7 @@ final class ScriptScanner {
                     at += b == '-' ? 1 : 0;
                 }
                 case PLAIN_END, ESCAPED_END -> {
-                    if (nameEnds()) {
+                    if (readScriptName()) {
                         return at;
                     }
                     state = state == State.PLAIN_END ? State.PLAIN : State.ESCAPED;
@@ -62,7 +62,7 @@ final class ScriptScanner {
                         state = State.ESCAPED_END;
                         at++;
                     } else if (AsciiBytes.isLetter(b)) {
-                        state = nameEnds() ? State.DOUBLE : State.ESCAPED;
+                        state = readScriptName() ? State.DOUBLE : State.ESCAPED;
                         skipEndOfName(state == State.DOUBLE);
                     } else {
                         state = State.ESCAPED;
@@ -84,7 +84,7 @@ final class ScriptScanner {
                     state = State.DOUBLE;
                     if (b == '/') {
                         at++;
-                        state = nameEnds() ? State.ESCAPED : State.DOUBLE;
+                        state = readScriptName() ? State.ESCAPED : State.DOUBLE;
                         skipEndOfName(state == State.ESCAPED);
                     }
                 }
@@ -106,7 +106,7 @@ final class ScriptScanner {
      * Reads a tag name, and returns whether it is {@code script} followed by whitespace, a slash or {@code >}. On a
      * match it stops after the name. For another name it also consumes that delimiter.
      */
-    private boolean nameEnds() {
+    private boolean readScriptName() {
         int from = at;
         while (at < html.length && AsciiBytes.isLetter(html[at])) {
             at++;

@@ -109,17 +109,17 @@ record SelectRules(Tree tree, TreeBuilder rules) {
             case HtmlToken.TEXT, HtmlToken.COMMENT, HtmlToken.DOCTYPE -> rules.inBody(token);
             case "base", "basefont", "bgsound", "link", "meta", "noframes", "script", "style", "template", "title" ->
                 rules.inHead(token);
-            case "caption", "colgroup", "tbody", "tfoot", "thead" -> goOn(Mode.IN_TABLE);
-            case "col" -> goOn(Mode.IN_COLUMN_GROUP);
-            case "tr" -> goOn(Mode.IN_TABLE_BODY);
-            case "td", "th" -> goOn(Mode.IN_ROW);
+            case "caption", "colgroup", "tbody", "tfoot", "thead" -> reprocessIn(Mode.IN_TABLE);
+            case "col" -> reprocessIn(Mode.IN_COLUMN_GROUP);
+            case "tr" -> reprocessIn(Mode.IN_TABLE_BODY);
+            case "td", "th" -> reprocessIn(Mode.IN_ROW);
             // At the end of the document, no further step can affect the text.
             case HtmlToken.END -> false;
-            default -> goOn(Mode.IN_BODY);
+            default -> reprocessIn(Mode.IN_BODY);
         };
     }
 
-    private boolean goOn(Mode mode) {
+    private boolean reprocessIn(Mode mode) {
         tree.templateModes.poll();
         tree.templateModes.push(mode);
         tree.mode = mode;

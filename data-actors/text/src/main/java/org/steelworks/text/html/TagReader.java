@@ -7,7 +7,7 @@ import java.util.List;
 /** Parses the attributes of one tag, from the end of its name to the closing bracket. */
 final class TagReader {
     private final byte[] html;
-    private final boolean keep;
+    private final boolean keepAttributes;
     private final List<String> attributes = new ArrayList<>(0);
     private int at;
     private boolean selfClosing;
@@ -15,11 +15,11 @@ final class TagReader {
 
     /**
      * @param from the offset after the tag name
-     * @param keep whether to collect the attributes
+     * @param keepAttributes whether to collect the attributes
      */
-    TagReader(byte[] html, int from, boolean keep) {
+    TagReader(byte[] html, int from, boolean keepAttributes) {
         this.html = html;
-        this.keep = keep;
+        this.keepAttributes = keepAttributes;
         at = from;
     }
 
@@ -113,7 +113,7 @@ final class TagReader {
 
     /** Records the attribute name or value that ends at the current offset. */
     private void leave(State state) {
-        if (!keep) {
+        if (!keepAttributes) {
             return;
         }
         if (state == State.NAME) {

@@ -42,23 +42,23 @@ final class TextPiece {
     /** Concatenates all pieces of the list whose sentinel this is. Each piece is truncated at its first NUL. */
     String listText() {
         ByteBuilder all = new ByteBuilder(256);
-        boolean whole = true;
+        boolean aligned = true;
         for (TextPiece piece = next; piece != this; piece = piece.next) {
             int start = all.size();
             piece.appendTo(all);
-            whole &= all.size() == start || !all.isInsideCharacter(start);
+            aligned &= all.size() == start || !all.isInsideCharacter(start);
         }
         String text = all.toString();
-        return whole && text.indexOf(REPLACEMENT) < 0 ? text : textByPieces();
+        return aligned && text.indexOf(REPLACEMENT) < 0 ? text : textByPieces();
     }
 
     /** Decodes each piece separately, so that a truncated character cannot combine with the next piece. */
     private String textByPieces() {
         StringBuilder out = new StringBuilder();
         for (TextPiece piece = next; piece != this; piece = piece.next) {
-            ByteBuilder own = new ByteBuilder(256);
-            piece.appendTo(own);
-            out.append(decode(ByteBuffer.wrap(own.toArray())));
+            ByteBuilder pieceBytes = new ByteBuilder(256);
+            piece.appendTo(pieceBytes);
+            out.append(decode(ByteBuffer.wrap(pieceBytes.toArray())));
         }
         return out.toString();
     }

@@ -55,23 +55,23 @@ final class Tree {
         if (parent != null) {
             Element table = fosteringTable(parent);
             if (table != null) {
-                element.place = table.start;
+                element.insertionPoint = table.start;
                 element.textBefore = table.textBefore;
                 table.textBefore = null;
             } else {
                 Element into = fosteringParent(parent);
-                element.place = into.place;
+                element.insertionPoint = into.insertionPoint;
                 element.textBefore = into.lastText;
                 into.lastText = null;
             }
         }
-        if (element.place != null) {
+        if (element.insertionPoint != null) {
             if (element.is("table")) {
-                element.start = element.place.insertBefore();
+                element.start = element.insertionPoint.insertBefore();
             } else if (isTablePart(element) && parent.is("template")) {
                 // Foster-parented content goes to the end of the template, so this table part needs its own insertion
                 // point before it.
-                element.place = element.place.insertBefore();
+                element.insertionPoint = element.insertionPoint.insertBefore();
             }
         }
         open.push(element);
@@ -82,7 +82,7 @@ final class Tree {
     void insertBody(HtmlToken token) {
         Element element = token == null ? insert("body") : insert(token);
         body = TextPiece.endOfList();
-        element.place = body;
+        element.insertionPoint = body;
     }
 
     /** Ends the current text node, as a comment node would. */
@@ -114,9 +114,9 @@ final class Tree {
             return;
         }
         Element into = fosteringParent(parent);
-        if (into.place != null) {
+        if (into.insertionPoint != null) {
             if (into.lastText == null) {
-                into.lastText = into.place.insertBefore();
+                into.lastText = into.insertionPoint.insertBefore();
             }
             into.lastText.append(text);
         }

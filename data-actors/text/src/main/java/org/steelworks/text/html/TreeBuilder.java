@@ -29,10 +29,10 @@ final class TreeBuilder implements TokenSink {
         if (isSwallowedNewline(token)) {
             return tree.content;
         }
-        boolean again = true;
-        while (again) {
+        boolean reprocess = true;
+        while (reprocess) {
             tree.content = Content.DATA;
-            again = isHtml(token) ? apply(token) : foreign.apply(token);
+            reprocess = isHtml(token) ? apply(token) : foreign.apply(token);
         }
         return tree.content;
     }
@@ -60,13 +60,13 @@ final class TreeBuilder implements TokenSink {
             return true;
         }
         if (token.isClosing()) {
-            return token.isText() && current.isHtmlPoint();
+            return token.isText() && current.isHtmlIntegrationPoint();
         }
-        return (current.isTextPoint() && !FOREIGN_INSIDE_TEXT.contains(token.name()))
+        return (current.isTextIntegrationPoint() && !FOREIGN_INSIDE_TEXT.contains(token.name()))
                 || (current.name().equals("annotation-xml")
                         && current.namespace() == Element.Namespace.MATHML
                         && token.name().equals("svg"))
-                || current.isHtmlPoint();
+                || current.isHtmlIntegrationPoint();
     }
 
     /** Applies the current insertion mode, and returns whether the token must be reprocessed. */

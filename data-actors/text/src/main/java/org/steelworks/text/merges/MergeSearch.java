@@ -24,9 +24,9 @@ import org.steelworks.text.bpe.MergeList;
 public final class MergeSearch {
     private static final int BYTES = 256;
     private static final int PROGRESS_EVERY = 64;
-    private static final int FEW_WORDS = 4;
+    private static final int INITIAL_CAPACITY = 4;
     /** The map's missing value, for a pair that has never occurred. */
-    private static final long NEVER = Long.MIN_VALUE;
+    private static final long MISSING = Long.MIN_VALUE;
 
     /** The token IDs of all words, concatenated. Each word keeps its initial capacity as it shrinks. */
     private final int[] symbols;
@@ -35,19 +35,19 @@ public final class MergeSearch {
     private final int[] lengths;
     private final long[] counts;
 
-    private final Long2LongHashMap pairCounts = new Long2LongHashMap(NEVER);
+    private final Long2LongHashMap pairCounts = new Long2LongHashMap(MISSING);
     private final PairQueue queue = new PairQueue();
     /** For each pair that the current merge creates, the words that contain it. */
-    private final Long2ObjectHashMap<IntArrayList> made = new Long2ObjectHashMap<>();
+    private final Long2ObjectHashMap<IntArrayList> newPairs = new Long2ObjectHashMap<>();
 
     private final List<String> tokens = new ArrayList<>();
     private final Map<String, Integer> ids = new HashMap<>();
 
     private MergeSearch(List<WordTable> words) {
-        int all = words.stream().mapToInt(WordTable::size).sum();
-        starts = new int[all];
-        lengths = new int[all];
-        counts = new long[all];
+        int wordCount = words.stream().mapToInt(WordTable::size).sum();
+        starts = new int[wordCount];
+        lengths = new int[wordCount];
+        counts = new long[wordCount];
         symbols = new int
                 [Math.toIntExact(words.stream()
                         .mapToLong(table -> table.size() == 0 ? 0 : table.end(table.size() - 1))
@@ -56,11 +56,11 @@ public final class MergeSearch {
         int word = 0;
         int at = 0;
         for (WordTable table : words) {
-            for (int number = 0; number < table.size(); number++) {
+            for (int index = 0; index < table.size(); index++) {
                 starts[word] = at;
-                lengths[word] = table.end(number) - table.start(number);
-                counts[word] = table.count(number);
-                for (int i = table.start(number); i < table.end(number); i++) {
+                lengths[word] = table.end(index) - table.start(index);
+                counts[word] = table.count(index);
+                for (int i = table.start(index); i < table.end(index); i++) {
                     symbols[at++] = byteIds[table.bytes()[i] & 0xFF];
                 }
                 word++;
@@ -72,67 +72,67 @@ public final class MergeSearch {
      * Learns the merges.
      *
      * @param words the word counts, which this call consumes
-     * @param size the maximum vocabulary size, including the 256 bytes
-     * @param leastCount the minimum frequency of a merged pair
+     * @param vocabularySize the maximum vocabulary size, including the 256 bytes
+     * @param minCount the minimum frequency of a merged pair
      * @param progress periodically receives the current vocabulary size
      */
-    public static LearnedMerges run(WordCounts words, int size, long leastCount, IntConsumer progress) {
+    public static LearnedMerges run(WordCounts words, int vocabularySize, long minCount, IntConsumer progress) {
         MergeSearch search = new MergeSearch(words.take());
         search.countPairs();
-        return search.merge(size, leastCount, progress);
+        return search.merge(vocabularySize, minCount, progress);
     }
 
     /** Assigns IDs to the 256 bytes, ordered by their characters in the byte-level alphabet. */
     private int[] alphabet() {
-        char[] shown = new char[BYTES];
+        char[] characters = new char[BYTES];
         for (int value = 0; value < BYTES; value++) {
-            shown[value] = ByteAlphabet.character((byte) value);
+            characters[value] = ByteAlphabet.character((byte) value);
         }
-        char[] sorted = shown.clone();
+        char[] sorted = characters.clone();
         Arrays.sort(sorted);
         for (char character : sorted) {
             token(Character.toString(character));
         }
         int[] byteIds = new int[BYTES];
         for (int value = 0; value < BYTES; value++) {
-            byteIds[value] = ids.get(Character.toString(shown[value]));
+            byteIds[value] = ids.get(Character.toString(characters[value]));
         }
         return byteIds;
     }
 
     private int token(String text) {
-        Integer known = ids.putIfAbsent(text, tokens.size());
-        if (known != null) {
-            return known;
+        Integer existingId = ids.putIfAbsent(text, tokens.size());
+        if (existingId != null) {
+            return existingId;
         }
         tokens.add(text);
         return tokens.size() - 1;
     }
 
     private void countPairs() {
-        IntArrayList[] where = new IntArrayList[BYTES * BYTES];
+        IntArrayList[] occurrences = new IntArrayList[BYTES * BYTES];
         for (int word = 0; word < starts.length; word++) {
             int end = starts[word] + lengths[word] - 1;
             for (int at = starts[word]; at < end; at++) {
                 int pair = symbols[at] * BYTES + symbols[at + 1];
-                if (where[pair] == null) {
-                    where[pair] = new IntArrayList(FEW_WORDS, IntArrayList.DEFAULT_NULL_VALUE);
+                if (occurrences[pair] == null) {
+                    occurrences[pair] = new IntArrayList(INITIAL_CAPACITY, IntArrayList.DEFAULT_NULL_VALUE);
                 }
-                addOnce(where[pair], word);
+                addOnce(occurrences[pair], word);
                 count(PairQueue.pair(symbols[at], symbols[at + 1]), counts[word]);
             }
         }
-        for (int pair = 0; pair < where.length; pair++) {
-            if (where[pair] != null) {
+        for (int pair = 0; pair < occurrences.length; pair++) {
+            if (occurrences[pair] != null) {
                 long key = PairQueue.pair(pair / BYTES, pair % BYTES);
-                queue.add(key, pairCounts.get(key), where[pair]);
+                queue.add(key, pairCounts.get(key), occurrences[pair]);
             }
         }
     }
 
     private void count(long pair, long change) {
         long before = pairCounts.get(pair);
-        pairCounts.put(pair, before == NEVER ? change : before + change);
+        pairCounts.put(pair, before == MISSING ? change : before + change);
     }
 
     /** Words are visited in order, so a duplicate can only be the last entry. */
@@ -142,22 +142,22 @@ public final class MergeSearch {
         }
     }
 
-    private LearnedMerges merge(int size, long leastCount, IntConsumer progress) {
+    private LearnedMerges merge(int vocabularySize, long minCount, IntConsumer progress) {
         Set<Long> merged = new LinkedHashSet<>();
-        while (tokens.size() < size) {
+        while (tokens.size() < vocabularySize) {
             PairQueue.Candidate next = queue.next(pairCounts::get);
-            if (next == null || next.count() < leastCount) {
+            if (next == null || next.count() < minCount) {
                 break;
             }
-            int joined = token(tokens.get(next.left()) + tokens.get(next.right()));
+            int mergedId = token(tokens.get(next.left()) + tokens.get(next.right()));
             merged.remove(next.pair());
             merged.add(next.pair());
             IntArrayList words = next.words();
             for (int i = 0; i < words.size(); i++) {
-                merge(words.getInt(i), next.left(), next.right(), joined);
+                merge(words.getInt(i), next.left(), next.right(), mergedId);
             }
-            made.forEach((pair, where) -> queue.add(pair, pairCounts.get((long) pair), where));
-            made.clear();
+            newPairs.forEach((pair, occurrences) -> queue.add(pair, pairCounts.get((long) pair), occurrences));
+            newPairs.clear();
             if (merged.size() % PROGRESS_EVERY == 0) {
                 progress.accept(tokens.size());
             }
@@ -170,7 +170,7 @@ public final class MergeSearch {
     }
 
     /** Merges every occurrence of a pair in a word, from left to right. */
-    private void merge(int word, int left, int right, int joined) {
+    private void merge(int word, int left, int right, int mergedId) {
         int start = starts[word];
         int end = start + lengths[word];
         long count = counts[word];
@@ -183,24 +183,24 @@ public final class MergeSearch {
             }
             if (to > start) {
                 count(PairQueue.pair(symbols[to - 1], left), -count);
-                make(PairQueue.pair(symbols[to - 1], joined), word, count);
+                addPair(PairQueue.pair(symbols[to - 1], mergedId), word, count);
             }
             if (from + 2 < end) {
                 count(PairQueue.pair(right, symbols[from + 2]), -count);
-                make(PairQueue.pair(joined, symbols[from + 2]), word, count);
+                addPair(PairQueue.pair(mergedId, symbols[from + 2]), word, count);
             }
-            symbols[to++] = joined;
+            symbols[to++] = mergedId;
             from += 2;
         }
         lengths[word] = to - start;
     }
 
-    private void make(long pair, int word, long count) {
+    private void addPair(long pair, int word, long count) {
         count(pair, count);
-        IntArrayList words = made.get(pair);
+        IntArrayList words = newPairs.get(pair);
         if (words == null) {
-            words = new IntArrayList(FEW_WORDS, IntArrayList.DEFAULT_NULL_VALUE);
-            made.put(pair, words);
+            words = new IntArrayList(INITIAL_CAPACITY, IntArrayList.DEFAULT_NULL_VALUE);
+            newPairs.put(pair, words);
         }
         addOnce(words, word);
     }

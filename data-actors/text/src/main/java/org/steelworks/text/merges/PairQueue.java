@@ -42,11 +42,11 @@ final class PairQueue {
     /** Removes the pair with the highest current count, or returns null if none is left. Stale entries are requeued. */
     Candidate next(LongUnaryOperator counts) {
         for (Candidate first = queue.poll(); first != null; first = queue.poll()) {
-            long now = counts.applyAsLong(first.pair());
-            if (now == first.count()) {
+            long currentCount = counts.applyAsLong(first.pair());
+            if (currentCount == first.count()) {
                 return first;
             }
-            add(first.pair(), now, first.words());
+            add(first.pair(), currentCount, first.words());
         }
         return null;
     }

@@ -13,7 +13,7 @@ import org.steelworks.text.bpe.WordSplit;
  */
 public final class WordCounts {
     /** The maximum word length in bytes. Longer runs of letters are not real words, and are split. */
-    static final int LONGEST_WORD = 1 << 14;
+    static final int MAX_WORD_BYTES = 1 << 14;
 
     private static final int TABLES = 64;
     private static final int LEVELS = 24;
@@ -30,12 +30,12 @@ public final class WordCounts {
 
     private final AtomicLongArray bytes = new AtomicLongArray(LEVELS);
     private final AtomicLongArray documents = new AtomicLongArray(LEVELS);
-    private final long mostBytes;
-    private volatile int lowest;
+    private final long maxBytes;
+    private volatile int minLevel;
 
-    /** @param mostBytes the maximum total size of the distinct words, in bytes */
-    public WordCounts(long mostBytes) {
-        this.mostBytes = mostBytes;
+    /** @param maxBytes the maximum total size of the distinct words, in bytes */
+    public WordCounts(long maxBytes) {
+        this.maxBytes = maxBytes;
         for (WordTable[] level : tables) {
             for (int i = 0; i < TABLES; i++) {
                 level[i] = new WordTable();
@@ -57,33 +57,33 @@ public final class WordCounts {
     public void add(Batch batch) {
         int level = batch.level();
         documents.addAndGet(level, batch.texts().size());
-        if (level < lowest) {
+        if (level < minLevel) {
             return;
         }
-        WordTable own = new WordTable();
+        WordTable local = new WordTable();
         for (String text : batch.texts()) {
-            PreTokens.of(text, WordSplit.QWEN2, (utf8, from, to) -> cut(utf8, from, to, own));
+            PreTokens.of(text, WordSplit.QWEN2, (utf8, from, to) -> addWord(utf8, from, to, local));
         }
         long added = 0;
-        for (int number = 0; number < own.size(); number++) {
-            int from = own.start(number);
-            int to = own.end(number);
-            int which = WordTable.hash(own.bytes(), from, to) >>> (Integer.SIZE - 6);
-            WordTable shared = tables[level][which];
+        for (int index = 0; index < local.size(); index++) {
+            int from = local.start(index);
+            int to = local.end(index);
+            int shard = WordTable.hash(local.bytes(), from, to) >>> (Integer.SIZE - 6);
+            WordTable shared = tables[level][shard];
             synchronized (shared) {
-                if (shared.add(own.bytes(), from, to, own.count(number))) {
+                if (shared.add(local.bytes(), from, to, local.count(index))) {
                     added += to - from;
                 }
             }
         }
         bytes.addAndGet(level, added);
-        keepWithin();
+        enforceLimit();
     }
 
-    private static void cut(byte[] utf8, int from, int to, WordTable words) {
+    private static void addWord(byte[] utf8, int from, int to, WordTable words) {
         int start = from;
-        while (to - start > LONGEST_WORD) {
-            int end = start + LONGEST_WORD;
+        while (to - start > MAX_WORD_BYTES) {
+            int end = start + MAX_WORD_BYTES;
             while ((utf8[end] & 0xC0) == 0x80) {
                 end--;
             }
@@ -93,19 +93,19 @@ public final class WordCounts {
         words.add(utf8, start, to, 1);
     }
 
-    private synchronized void keepWithin() {
-        while (lowest < LEVELS - 1 && bytes() > mostBytes) {
-            int left = lowest;
-            lowest = left + 1;
+    private synchronized void enforceLimit() {
+        while (minLevel < LEVELS - 1 && bytes() > maxBytes) {
+            int droppedLevel = minLevel;
+            minLevel = droppedLevel + 1;
             for (int i = 0; i < TABLES; i++) {
-                tables[left][i] = new WordTable();
+                tables[droppedLevel][i] = new WordTable();
             }
         }
     }
 
     private long bytes() {
         long sum = 0;
-        for (int level = lowest; level < LEVELS; level++) {
+        for (int level = minLevel; level < LEVELS; level++) {
             sum += bytes.get(level);
         }
         return sum;
@@ -118,7 +118,7 @@ public final class WordCounts {
 
     /** The number of documents that remain in the sample. */
     public long counted() {
-        return documentsFrom(lowest);
+        return documentsFrom(minLevel);
     }
 
     private long documentsFrom(int first) {
@@ -133,13 +133,13 @@ public final class WordCounts {
     List<WordTable> take() {
         List<WordTable> words = new ArrayList<>();
         for (int i = 0; i < TABLES; i++) {
-            WordTable all = tables[lowest][i];
-            tables[lowest][i] = null;
-            for (int level = lowest + 1; level < LEVELS; level++) {
-                all.addAll(tables[level][i]);
+            WordTable merged = tables[minLevel][i];
+            tables[minLevel][i] = null;
+            for (int level = minLevel + 1; level < LEVELS; level++) {
+                merged.addAll(tables[level][i]);
                 tables[level][i] = null;
             }
-            words.add(all);
+            words.add(merged);
         }
         return words;
     }

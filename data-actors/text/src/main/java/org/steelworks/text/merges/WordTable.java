@@ -17,9 +17,9 @@ final class WordTable {
         int mask = slots.length - 1;
         int slot = hash(text, from, to) & mask;
         while (slots[slot] != 0) {
-            int number = slots[slot] - 1;
-            if (Arrays.equals(bytes, start(number), ends[number], text, from, to)) {
-                counts[number] += count;
+            int index = slots[slot] - 1;
+            if (Arrays.equals(bytes, start(index), ends[index], text, from, to)) {
+                counts[index] += count;
                 return false;
             }
             slot = slot + 1 & mask;
@@ -60,19 +60,19 @@ final class WordTable {
     private void rehash() {
         slots = new int[2 * slots.length];
         int mask = slots.length - 1;
-        for (int number = 0; number < size; number++) {
-            int slot = hash(bytes, start(number), ends[number]) & mask;
+        for (int index = 0; index < size; index++) {
+            int slot = hash(bytes, start(index), ends[index]) & mask;
             while (slots[slot] != 0) {
                 slot = slot + 1 & mask;
             }
-            slots[slot] = number + 1;
+            slots[slot] = index + 1;
         }
     }
 
     /** Adds all words of another table. */
     void addAll(WordTable other) {
-        for (int number = 0; number < other.size; number++) {
-            add(other.bytes, other.start(number), other.ends[number], other.counts[number]);
+        for (int index = 0; index < other.size; index++) {
+            add(other.bytes, other.start(index), other.ends[index], other.counts[index]);
         }
     }
 
@@ -80,19 +80,19 @@ final class WordTable {
         return size;
     }
 
-    long count(int number) {
-        return counts[number];
+    long count(int index) {
+        return counts[index];
     }
 
     byte[] bytes() {
         return bytes;
     }
 
-    int start(int number) {
-        return number == 0 ? 0 : ends[number - 1];
+    int start(int index) {
+        return index == 0 ? 0 : ends[index - 1];
     }
 
-    int end(int number) {
-        return ends[number];
+    int end(int index) {
+        return ends[index];
     }
 }

@@ -13,12 +13,12 @@ import java.util.Arrays;
  * fields. Other whitespace is part of a word.
  */
 final class ArpaFile implements Closeable {
-    private static final int LONGEST_LINE = 1 << 20;
+    private static final int MAX_LINE_BYTES = 1 << 20;
 
     private final InputStream in;
     private final byte[] buffer = new byte[1 << 16];
     private int buffered;
-    private int taken;
+    private int consumed;
     private byte[] line = new byte[256];
     private int length;
     private long lineNumber;
@@ -33,7 +33,7 @@ final class ArpaFile implements Closeable {
     void next() throws IOException {
         do {
             if (!read()) {
-                throw fault("the file ends here, so it is cut off; copy it again");
+                throw error("the file ends here, so it is cut off; copy it again");
             }
         } while (isBlank());
         fieldEnd = 0;
@@ -53,8 +53,8 @@ final class ArpaFile implements Closeable {
             return false;
         }
         for (; c >= 0 && c != '\n'; c = readByte()) {
-            if (length == LONGEST_LINE) {
-                throw fault("the line is longer than " + LONGEST_LINE + " bytes, so this is not an ARPA file");
+            if (length == MAX_LINE_BYTES) {
+                throw error("the line is longer than " + MAX_LINE_BYTES + " bytes, so this is not an ARPA file");
             }
             if (length == line.length) {
                 line = Arrays.copyOf(line, 2 * length);
@@ -69,15 +69,15 @@ final class ArpaFile implements Closeable {
 
     /** The next byte, or -1 at the end of the file. */
     private int readByte() throws IOException {
-        if (taken == buffered) {
+        if (consumed == buffered) {
             buffered = in.read(buffer);
-            taken = 0;
+            consumed = 0;
             if (buffered < 1) {
                 buffered = 0;
                 return -1;
             }
         }
-        return buffer[taken++] & 0xFF;
+        return buffer[consumed++] & 0xFF;
     }
 
     private boolean isBlank() {
@@ -113,7 +113,7 @@ final class ArpaFile implements Closeable {
     /** The hash of the next field, a word. */
     long word() throws InvalidLanguageModel {
         if (!nextField()) {
-            throw fault("a word is missing in \"" + text() + "\"");
+            throw error("a word is missing in \"" + text() + "\"");
         }
         return WordHash.of(line, fieldStart, fieldEnd);
     }
@@ -125,13 +125,13 @@ final class ArpaFile implements Closeable {
     /** The current field as a number, rounded once to 32 bits. */
     float number() throws InvalidLanguageModel {
         String field = field();
-        boolean plain = !field.isEmpty();
+        boolean numeric = !field.isEmpty();
         for (int i = 0; i < field.length(); i++) {
             char c = field.charAt(i);
-            plain &= (c >= '0' && c <= '9') || c == '-' || c == '+' || c == '.' || c == 'e' || c == 'E';
+            numeric &= (c >= '0' && c <= '9') || c == '-' || c == '+' || c == '.' || c == 'e' || c == 'E';
         }
         try {
-            if (plain) {
+            if (numeric) {
                 return Float.parseFloat(field);
             }
         } catch (NumberFormatException e) {
@@ -140,11 +140,11 @@ final class ArpaFile implements Closeable {
         if (field.equals("-inf")) {
             return Float.NEGATIVE_INFINITY;
         }
-        throw fault("expected a number, found \"" + field + "\"");
+        throw error("expected a number, found \"" + field + "\"");
     }
 
-    InvalidLanguageModel fault(String why) {
-        return new InvalidLanguageModel("line " + lineNumber + ": " + why);
+    InvalidLanguageModel error(String reason) {
+        return new InvalidLanguageModel("line " + lineNumber + ": " + reason);
     }
 
     @Override

@@ -16,9 +16,9 @@ import org.steelworks.text.bytes.LargeBytes;
 final class ArpaLoader {
     private static final float MULTIPLIER = 1.5F;
     /** The log10 probability of unknown words if the model defines none, as in KenLM. */
-    private static final float UNKNOWN_MISSING = -100;
+    private static final float DEFAULT_UNKNOWN_LOG_PROB = -100;
 
-    private static final float NOTHING_BEGINS_SO = -0.0F;
+    private static final float NO_EXTENSION = -0.0F;
     private static final int SIGN = 1 << 31;
     private static final Pattern COUNT = Pattern.compile("ngram (\\d{1,9})=\\s*(\\d{1,17})\\s*");
 
@@ -36,13 +36,13 @@ final class ArpaLoader {
         entries = new long[tables.tables.length];
     }
 
-    /** @param mostMemory the maximum size of the tables, in bytes */
-    static ProbingTables load(Path path, long mostMemory) throws IOException {
+    /** @param maxMemory the maximum size of the tables, in bytes */
+    static ProbingTables load(Path path, long maxMemory) throws IOException {
         try (ArpaFile file = new ArpaFile(path)) {
             long[] counts = counts(file);
             long size = ProbingTables.size(counts, MULTIPLIER);
-            if (size > mostMemory) {
-                throw new InvalidLanguageModel("its tables take " + (size >> 20) + " MiB, and " + (mostMemory >> 20)
+            if (size > maxMemory) {
+                throw new InvalidLanguageModel("its tables take " + (size >> 20) + " MiB, and " + (maxMemory >> 20)
                         + " MiB of heap are free for them; run KenLM's build_binary on it and name the result, which"
                         + " is mapped and takes no heap, or give more with -Xmx");
             }
@@ -56,23 +56,23 @@ final class ArpaLoader {
         } while (file.text().startsWith("#"));
         if (!file.text().equals("\\data\\")) {
             String text = file.text();
-            throw file.fault("expected \\data\\, with which an ARPA file begins, found \""
+            throw file.error("expected \\data\\, with which an ARPA file begins, found \""
                     + text.substring(0, Math.min(40, text.length())) + "\"");
         }
         List<Long> counts = new ArrayList<>();
         while (file.nextOfBlock()) {
             Matcher count = COUNT.matcher(file.text());
             if (!count.matches() || Long.parseLong(count.group(1)) != counts.size() + 1) {
-                throw file.fault(
+                throw file.error(
                         "expected \"ngram " + (counts.size() + 1) + "=\" and a number, found \"" + file.text() + "\"");
             }
             counts.add(Long.parseLong(count.group(2)));
         }
         if (counts.isEmpty()) {
-            throw file.fault("expected \"ngram 1=\" and a number");
+            throw file.error("expected \"ngram 1=\" and a number");
         }
         if (counts.size() < 2 || counts.get(0) >= Integer.MAX_VALUE) {
-            throw file.fault("the model has n-grams up to length " + counts.size() + " and " + counts.get(0)
+            throw file.error("the model has n-grams up to length " + counts.size() + " and " + counts.get(0)
                     + " words; it needs two lengths and fewer than " + Integer.MAX_VALUE + " words");
         }
         return counts.stream().mapToLong(Long::longValue).toArray();
@@ -86,12 +86,12 @@ final class ArpaLoader {
         tables.bytes.putInt(tables.start + 4, words);
         for (String mark : List.of("<s>", "</s>")) {
             if (tables.word(WordHash.of(mark)) == 0) {
-                throw file.fault("the model has no word " + mark + ", so sentences have no probability; write it with"
+                throw file.error("the model has no word " + mark + ", so sentences have no probability; write it with"
                         + " sentence marks");
             }
         }
         if (!sawUnknown) {
-            putWeights(tables.unigram(0), UNKNOWN_MISSING, 0.0F);
+            putWeights(tables.unigram(0), DEFAULT_UNKNOWN_LOG_PROB, 0.0F);
         }
         for (int length = 2; length <= counts.length; length++) {
             expect("\\" + length + "-grams:");
@@ -106,7 +106,7 @@ final class ArpaLoader {
     private void expect(String header) throws IOException {
         file.next();
         if (!file.text().equals(header)) {
-            throw file.fault(
+            throw file.error(
                     "expected " + header + ", found \"" + file.text() + "\"; the counts at the beginning do not fit");
         }
     }
@@ -126,28 +126,28 @@ final class ArpaLoader {
     }
 
     private void readNGram(int length) throws IOException {
-        boolean longest = length == counts.length;
+        boolean isHighestOrder = length == counts.length;
         float probability = probability();
         int[] lastToFirst = new int[length];
         for (int i = length - 1; i >= 0; i--) {
             long hash = file.word();
             lastToFirst[i] = tables.word(hash);
             if (lastToFirst[i] == 0 && !WordHash.isUnknown(hash)) {
-                throw file.fault("word \"" + file.field() + "\" is not among the 1-grams, which must have all words");
+                throw file.error("word \"" + file.field() + "\" is not among the 1-grams, which must have all words");
             }
         }
         float backoff = backoff();
-        if (longest && backoff != 0) {
-            throw file.fault("one of the longest n-grams has a back-off weight, " + backoff);
+        if (isHighestOrder && backoff != 0) {
+            throw file.error("one of the longest n-grams has a back-off weight, " + backoff);
         }
         long[] keys = keys(lastToFirst, 0, length);
         long at = tables.tables[length - 2].insert(keys[length - 2], entries[length - 2]++);
         tables.bytes.putInt(at, Float.floatToRawIntBits(probability) | SIGN);
-        if (!longest) {
+        if (!isHighestOrder) {
             tables.bytes.putFloat(at + Float.BYTES, backoff);
         }
-        markEnding(lastToFirst, keys);
-        markBeginning(lastToFirst);
+        markSuffix(lastToFirst, keys);
+        markPrefix(lastToFirst);
     }
 
     private float probability() throws IOException {
@@ -155,20 +155,20 @@ final class ArpaLoader {
         file.nextField();
         float probability = file.number();
         if (probability > 0) {
-            throw file.fault("the logarithm of a probability is above zero, " + probability);
+            throw file.error("the logarithm of a probability is above zero, " + probability);
         }
         return probability;
     }
 
     private float backoff() throws IOException {
         if (!file.nextField()) {
-            return NOTHING_BEGINS_SO;
+            return NO_EXTENSION;
         }
         float backoff = file.number();
         if (Float.isInfinite(backoff) || file.nextField()) {
-            throw file.fault("expected a back-off weight and nothing after it in \"" + file.text() + "\"");
+            throw file.error("expected a back-off weight and nothing after it in \"" + file.text() + "\"");
         }
-        return backoff == 0 ? NOTHING_BEGINS_SO : backoff;
+        return backoff == 0 ? NO_EXTENSION : backoff;
     }
 
     /**
@@ -187,45 +187,45 @@ final class ArpaLoader {
     /**
      * Flags the n-gram's suffix (all but its first word) as having a left extension, and creates any missing suffixes.
      */
-    private void markEnding(int[] lastToFirst, long[] keys) throws InvalidLanguageModel {
-        int known = lastToFirst.length - 1;
-        while (known > 1 && tables.tables[known - 2].find(keys[known - 2]) == HashTable.ABSENT) {
-            known--;
+    private void markSuffix(int[] lastToFirst, long[] keys) throws InvalidLanguageModel {
+        int existingLength = lastToFirst.length - 1;
+        while (existingLength > 1 && tables.tables[existingLength - 2].find(keys[existingLength - 2]) == HashTable.ABSENT) {
+            existingLength--;
         }
-        long at = known == 1 ? tables.unigram(lastToFirst[0]) : tables.tables[known - 2].find(keys[known - 2]);
+        long at = existingLength == 1 ? tables.unigram(lastToFirst[0]) : tables.tables[existingLength - 2].find(keys[existingLength - 2]);
         float probability = -Math.abs(tables.bytes.getFloat(at));
-        markExtended(at);
+        markLeftExtension(at);
         long[] contexts = keys(lastToFirst, 1, lastToFirst.length);
-        for (int length = known + 1; length < lastToFirst.length; length++) {
+        for (int length = existingLength + 1; length < lastToFirst.length; length++) {
             long context =
                     length == 2 ? tables.unigram(lastToFirst[1]) : tables.tables[length - 3].find(contexts[length - 3]);
             if (context != HashTable.ABSENT) {
-                probability += markBegins(context + Float.BYTES);
+                probability += markRightExtension(context + Float.BYTES);
             }
-            long made = tables.tables[length - 2].insert(keys[length - 2], entries[length - 2]++);
-            putWeights(made, probability, NOTHING_BEGINS_SO);
-            markExtended(made);
+            long inserted = tables.tables[length - 2].insert(keys[length - 2], entries[length - 2]++);
+            putWeights(inserted, probability, NO_EXTENSION);
+            markLeftExtension(inserted);
         }
     }
 
-    private void markExtended(long at) {
+    private void markLeftExtension(long at) {
         tables.bytes.putInt(at, tables.bytes.getInt(at) & ~SIGN);
     }
 
     /** Flags the n-gram's prefix (all but its last word) as having a right extension. */
-    private void markBeginning(int[] lastToFirst) throws InvalidLanguageModel {
+    private void markPrefix(int[] lastToFirst) throws InvalidLanguageModel {
         int length = lastToFirst.length - 1;
         long at = length == 1
                 ? tables.unigram(lastToFirst[1])
                 : tables.tables[length - 2].find(keys(lastToFirst, 1, length + 1)[length - 2]);
         if (at == HashTable.ABSENT) {
-            throw file.fault("the beginning of \"" + file.text() + "\" is not among the " + length + "-grams");
+            throw file.error("the beginning of \"" + file.text() + "\" is not among the " + length + "-grams");
         }
-        markBegins(at + Float.BYTES);
+        markRightExtension(at + Float.BYTES);
     }
 
     /** Changes a back-off weight of -0.0 to +0.0, and returns the weight. */
-    private float markBegins(long at) {
+    private float markRightExtension(long at) {
         float backoff = tables.bytes.getFloat(at);
         if (backoff == 0) {
             backoff = 0.0F;

@@ -18,12 +18,12 @@ import org.steelworks.text.bytes.LargeBytes;
 record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts, long end) {
     private static final String MAGIC = "mmap lm http://kheafield.com/code";
     private static final String VERSION = MAGIC + " format version 5\n";
-    private static final int NUMBERS = 56;
-    private static final int PARAMETERS = 88;
-    private static final int COUNTS = 108;
+    private static final int TEST_VALUES_OFFSET = 56;
+    private static final int PARAMETERS_OFFSET = 88;
+    private static final int COUNTS_OFFSET = 108;
 
     /** The test values after the magic text: floats 0, 1 and -0.5, word indices 1 and -1, padding, and a 64-bit 1. */
-    private static final int[] KNOWN = {0, 0x3F800000, 0xBF000000, 1, -1, 0, 1, 0};
+    private static final int[] TEST_VALUES = {0, 0x3F800000, 0xBF000000, 1, -1, 0, 1, 0};
 
     /** The storage formats, in the order of their codes in the file. */
     enum Kind {
@@ -54,7 +54,7 @@ record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts
     }
 
     /** Whether the file is a binary model of KenLM, of whatever version. */
-    static boolean begins(LargeBytes file) {
+    static boolean hasMagic(LargeBytes file) {
         return matches(file, MAGIC);
     }
 
@@ -71,35 +71,35 @@ record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts
         return true;
     }
 
-    /** @param file a file for which {@link #begins} is true */
+    /** @param file a file for which {@link #hasMagic} is true */
     static BinaryHeader read(LargeBytes file) throws InvalidLanguageModel {
         if (matches(file, MAGIC + " incomplete")) {
             throw new InvalidLanguageModel("its build was interrupted; run build_binary again");
         }
-        if (!matches(file, VERSION) || file.size() < COUNTS) {
+        if (!matches(file, VERSION) || file.size() < COUNTS_OFFSET) {
             throw new InvalidLanguageModel("it is of another version of KenLM's binary format than 5; run a recent"
                     + " build_binary on the ARPA file");
         }
-        for (int i = 0; i < KNOWN.length; i++) {
-            if (file.getInt(NUMBERS + 4 * i) != KNOWN[i]) {
+        for (int i = 0; i < TEST_VALUES.length; i++) {
+            if (file.getInt(TEST_VALUES_OFFSET + 4 * i) != TEST_VALUES[i]) {
                 throw new InvalidLanguageModel("it was built on a machine with another representation of numbers; run"
                         + " build_binary on a machine with little-endian 64-bit numbers");
             }
         }
-        int order = file.getByte(PARAMETERS) & 0xFF;
-        float multiplier = file.getFloat(PARAMETERS + 4);
-        int kind = file.getInt(PARAMETERS + 8);
-        int version = file.getInt(PARAMETERS + 16);
+        int order = file.getByte(PARAMETERS_OFFSET) & 0xFF;
+        float multiplier = file.getFloat(PARAMETERS_OFFSET + 4);
+        int kind = file.getInt(PARAMETERS_OFFSET + 8);
+        int version = file.getInt(PARAMETERS_OFFSET + 16);
         if (kind < 0 || kind >= Kind.values().length || version != Kind.values()[kind].version) {
             throw new InvalidLanguageModel("it stores n-grams in a way (kind " + kind + ", version " + version
                     + ") that is not known; run build_binary on the ARPA file, as \"build_binary trie\" or probing");
         }
-        if (order < 2 || !(multiplier >= 1) || file.size() < COUNTS + 8L * order) {
+        if (order < 2 || !(multiplier >= 1) || file.size() < COUNTS_OFFSET + 8L * order) {
             throw new InvalidLanguageModel("it is damaged: order " + order + ", table size factor " + multiplier);
         }
         long[] counts = new long[order];
         for (int i = 0; i < order; i++) {
-            counts[i] = file.getLong(COUNTS + 8L * i);
+            counts[i] = file.getLong(COUNTS_OFFSET + 8L * i);
             // Every n-gram takes more than one bit.
             if (counts[i] < 0 || counts[i] / 8 > file.size()) {
                 throw new InvalidLanguageModel("it is damaged: it claims " + counts[i] + " n-grams of length " + (i + 1)
@@ -113,8 +113,8 @@ record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts
         return new BinaryHeader(
                 multiplier,
                 Kind.values()[kind],
-                file.getByte(PARAMETERS + 12) != 0,
+                file.getByte(PARAMETERS_OFFSET + 12) != 0,
                 counts,
-                COUNTS + 8L * order + 7 & ~7L);
+                COUNTS_OFFSET + 8L * order + 7 & ~7L);
     }
 }

@@ -24,13 +24,13 @@ record HashTable(LargeBytes bytes, long start, long buckets, int stride) {
     long find(long key) {
         long bucket = Long.remainderUnsigned(key, buckets);
         // A valid table has a free bucket. The bound prevents an infinite loop on a corrupt one.
-        for (long tried = 0; tried < buckets; tried++) {
+        for (long probes = 0; probes < buckets; probes++) {
             long at = start + bucket * stride;
-            long there = bytes.getLong(at);
-            if (there == key) {
+            long storedKey = bytes.getLong(at);
+            if (storedKey == key) {
                 return at + Long.BYTES;
             }
-            if (there == 0) {
+            if (storedKey == 0) {
                 return ABSENT;
             }
             bucket = bucket + 1 == buckets ? 0 : bucket + 1;

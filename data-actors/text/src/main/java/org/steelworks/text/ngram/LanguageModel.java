@@ -10,8 +10,8 @@ import org.steelworks.text.bytes.LargeBytes;
  * is read into tables on the heap, once.
  */
 public final class LanguageModel {
-    private static final int UNKNOWN_MARK = 6;
-    private static final int NOTHING_BEGINS_SO = Float.floatToRawIntBits(-0.0F);
+    private static final int UNKNOWN_WORD_BYTES = 6;
+    private static final int NO_EXTENSION = Float.floatToRawIntBits(-0.0F);
 
     private final NGramTables tables;
     private final int begin;
@@ -27,20 +27,20 @@ public final class LanguageModel {
      * Opens a model of order 2 or more.
      *
      * @param file an ARPA file, or any output format of KenLM's {@code build_binary}
-     * @param mostMemory the maximum heap use for an ARPA file, in bytes
+     * @param maxMemory the maximum heap use for an ARPA file, in bytes
      * @throws InvalidLanguageModel if the file is corrupt or has another format. The message starts with its path
      * @throws IOException if the file cannot be read
      */
-    public static LanguageModel open(Path file, long mostMemory) throws IOException {
+    public static LanguageModel open(Path file, long maxMemory) throws IOException {
         try {
             LargeBytes bytes = LargeBytes.map(file);
-            if (BinaryHeader.begins(bytes)) {
+            if (BinaryHeader.hasMagic(bytes)) {
                 return new LanguageModel(binary(bytes));
             }
             if (bytes.size() > 1 && bytes.getByte(0) == 0x1F && bytes.getByte(1) == (byte) 0x8B) {
                 throw new InvalidLanguageModel("it is compressed; unpack it with gunzip");
             }
-            return new LanguageModel(ArpaLoader.load(file, mostMemory));
+            return new LanguageModel(ArpaLoader.load(file, maxMemory));
         } catch (InvalidLanguageModel e) {
             throw new InvalidLanguageModel(file + ": " + e.getMessage());
         }
@@ -61,7 +61,7 @@ public final class LanguageModel {
         }
         // The vocabulary strings start with "<unk>". If it is not here, the layout does not match the header.
         if (header.hasWords()
-                && (end + UNKNOWN_MARK > bytes.size() || (bytes.getLong(end) & 0xFFFFFFFFFFFFL) != 0x003E6B6E753CL)) {
+                && (end + UNKNOWN_WORD_BYTES > bytes.size() || (bytes.getLong(end) & 0xFFFFFFFFFFFFL) != 0x003E6B6E753CL)) {
             throw new InvalidLanguageModel("its words are not where they should be; build it again");
         }
         return tables;
@@ -122,7 +122,7 @@ public final class LanguageModel {
         float score(int word) {
             tables.unigram(word, found);
             int matched = 1;
-            int useful = beginsLonger(found.backoff) ? 1 : 0;
+            int contextLength = extendsRight(found.backoff) ? 1 : 0;
             float probability = found.probability;
             nextBackoffs[0] = found.backoff;
             while (matched <= length && found.extendsLeft) {
@@ -139,21 +139,21 @@ public final class LanguageModel {
                 }
                 probability = found.probability;
                 nextBackoffs[matched++] = found.backoff;
-                if (beginsLonger(found.backoff)) {
-                    useful = matched;
+                if (extendsRight(found.backoff)) {
+                    contextLength = matched;
                 }
             }
             for (int i = matched - 1; i < length; i++) {
                 probability += backoffs[i];
             }
-            advance(word, useful);
+            advance(word, contextLength);
             return probability;
         }
 
-        private void advance(int word, int useful) {
+        private void advance(int word, int contextLength) {
             nextWords[0] = word;
-            if (useful > 1) {
-                System.arraycopy(words, 0, nextWords, 1, useful - 1);
+            if (contextLength > 1) {
+                System.arraycopy(words, 0, nextWords, 1, contextLength - 1);
             }
             int[] oldWords = words;
             float[] oldBackoffs = backoffs;
@@ -161,12 +161,12 @@ public final class LanguageModel {
             backoffs = nextBackoffs;
             nextWords = oldWords;
             nextBackoffs = oldBackoffs;
-            length = useful;
+            length = contextLength;
         }
     }
 
     /** Whether the n-gram is a prefix of a longer one. Otherwise its back-off weight is -0.0. */
-    private static boolean beginsLonger(float backoff) {
-        return Float.floatToRawIntBits(backoff) != NOTHING_BEGINS_SO;
+    private static boolean extendsRight(float backoff) {
+        return Float.floatToRawIntBits(backoff) != NO_EXTENSION;
     }
 }

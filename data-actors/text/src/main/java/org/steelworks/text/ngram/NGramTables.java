@@ -12,19 +12,19 @@ interface NGramTables {
     int word(long hash);
 
     /** Starts a lookup with the unigram of {@code word}. */
-    void unigram(int word, Found found);
+    void unigram(int word, Found match);
 
     /**
      * Extends the match by one word on the left, to an n-gram below the highest order.
      *
      * @param length the new n-gram's length, from 2 to order - 1
      * @param word the word to prepend
-     * @return whether the n-gram exists. If not, {@code found} is no longer valid
+     * @return whether the n-gram exists. If not, {@code match} is no longer valid
      */
-    boolean middle(int length, int word, Found found);
+    boolean middle(int length, int word, Found match);
 
     /** Extends the match to an n-gram of the highest order. Only its probability is set. */
-    boolean longest(int word, Found found);
+    boolean longest(int word, Found match);
 
     /** The most recently matched n-gram. */
     final class Found {

@@ -14,9 +14,9 @@ final class ProbingTables implements NGramTables {
     private static final long CONTEXT_FACTOR = 8978948897894561157L;
     private static final long WORD_FACTOR = 0xF8574E1221634907L;
     private static final int SIGN = 1 << 31;
-    private static final int VOCABULARY_HEAD = 8;
+    private static final int VOCABULARY_HEADER_BYTES = 8;
     private static final int VOCABULARY_STRIDE = 12;
-    private static final int LONGEST_STRIDE = 12;
+    private static final int HIGHEST_ORDER_STRIDE = 12;
 
     final LargeBytes bytes;
     final long start;
@@ -25,23 +25,23 @@ final class ProbingTables implements NGramTables {
     final HashTable[] tables;
 
     private final long unigrams;
-    private final int weights;
+    private final int weightBytes;
     private final long end;
     private final long words;
 
     private ProbingTables(LargeBytes bytes, Layout layout) {
         this.bytes = bytes;
         this.start = layout.start;
-        this.weights = layout.weights;
+        this.weightBytes = layout.weightBytes;
         this.words = layout.counts[0];
         vocabulary = new HashTable(
-                bytes, start + VOCABULARY_HEAD, HashTable.buckets(words, layout.multiplier), VOCABULARY_STRIDE);
+                bytes, start + VOCABULARY_HEADER_BYTES, HashTable.buckets(words, layout.multiplier), VOCABULARY_STRIDE);
         unigrams = layout.unigrams();
         tables = new HashTable[layout.counts.length - 1];
-        long at = unigrams + (words + 1) * weights;
+        long at = unigrams + (words + 1) * weightBytes;
         for (int i = 0; i < tables.length; i++) {
             long buckets = HashTable.buckets(layout.counts[i + 1], layout.multiplier);
-            int stride = i + 1 == tables.length ? LONGEST_STRIDE : Long.BYTES + weights;
+            int stride = i + 1 == tables.length ? HIGHEST_ORDER_STRIDE : Long.BYTES + weightBytes;
             tables[i] = new HashTable(bytes, at, buckets, stride);
             at += buckets * stride;
         }
@@ -49,17 +49,17 @@ final class ProbingTables implements NGramTables {
     }
 
     /** The parameters that determine the offsets and sizes of the tables. */
-    private record Layout(long start, long[] counts, float multiplier, int weights) {
+    private record Layout(long start, long[] counts, float multiplier, int weightBytes) {
         long unigrams() {
-            return start + VOCABULARY_HEAD + HashTable.buckets(counts[0], multiplier) * VOCABULARY_STRIDE;
+            return start + VOCABULARY_HEADER_BYTES + HashTable.buckets(counts[0], multiplier) * VOCABULARY_STRIDE;
         }
     }
 
     /** The tables of a mapped file. */
     static ProbingTables mapped(LargeBytes file, BinaryHeader header) throws InvalidLanguageModel {
-        int weights = header.kind() == BinaryHeader.Kind.REST_PROBING ? 12 : 8;
+        int weightBytes = header.kind() == BinaryHeader.Kind.REST_PROBING ? 12 : 8;
         ProbingTables tables =
-                new ProbingTables(file, new Layout(header.end(), header.counts(), header.multiplier(), weights));
+                new ProbingTables(file, new Layout(header.end(), header.counts(), header.multiplier(), weightBytes));
         if (tables.end > file.size()) {
             throw new InvalidLanguageModel("it is cut off: it has " + file.size() + " bytes of at least " + tables.end
                     + "; copy or build it again");
@@ -75,7 +75,7 @@ final class ProbingTables implements NGramTables {
     static long size(long[] counts, float multiplier) {
         long size = new Layout(0, counts, multiplier, 8).unigrams() + (counts[0] + 1) * 8;
         for (int i = 1; i < counts.length; i++) {
-            int stride = i + 1 == counts.length ? LONGEST_STRIDE : 16;
+            int stride = i + 1 == counts.length ? HIGHEST_ORDER_STRIDE : 16;
             size = Math.addExact(size, Math.multiplyExact(HashTable.buckets(counts[i], multiplier), stride));
         }
         return size;
@@ -92,13 +92,13 @@ final class ProbingTables implements NGramTables {
     }
 
     /** The key of an n-gram with one more word in front. */
-    static long key(long shorter, int word) {
-        return shorter * CONTEXT_FACTOR ^ (word + 1L) * WORD_FACTOR;
+    static long key(long suffixKey, int word) {
+        return suffixKey * CONTEXT_FACTOR ^ (word + 1L) * WORD_FACTOR;
     }
 
     /** The offset of the unigram's probability and back-off weight. */
     long unigram(int word) {
-        return unigrams + (long) word * weights;
+        return unigrams + (long) word * weightBytes;
     }
 
     @Override
@@ -115,36 +115,36 @@ final class ProbingTables implements NGramTables {
     }
 
     @Override
-    public void unigram(int word, Found found) {
-        found.node = word;
-        read(unigram(word), found);
+    public void unigram(int word, Found match) {
+        match.node = word;
+        read(unigram(word), match);
     }
 
     @Override
-    public boolean middle(int length, int word, Found found) {
-        found.node = key(found.node, word);
-        long at = tables[length - 2].find(found.node);
+    public boolean middle(int length, int word, Found match) {
+        match.node = key(match.node, word);
+        long at = tables[length - 2].find(match.node);
         if (at == HashTable.ABSENT) {
             return false;
         }
-        read(at, found);
+        read(at, match);
         return true;
     }
 
-    private void read(long at, Found found) {
+    private void read(long at, Found match) {
         int probability = bytes.getInt(at);
-        found.probability = Float.intBitsToFloat(probability | SIGN);
-        found.extendsLeft = (probability & SIGN) == 0;
-        found.backoff = bytes.getFloat(at + Float.BYTES);
+        match.probability = Float.intBitsToFloat(probability | SIGN);
+        match.extendsLeft = (probability & SIGN) == 0;
+        match.backoff = bytes.getFloat(at + Float.BYTES);
     }
 
     @Override
-    public boolean longest(int word, Found found) {
-        long at = tables[tables.length - 1].find(key(found.node, word));
+    public boolean longest(int word, Found match) {
+        long at = tables[tables.length - 1].find(key(match.node, word));
         if (at == HashTable.ABSENT) {
             return false;
         }
-        found.probability = bytes.getFloat(at);
+        match.probability = bytes.getFloat(at);
         return true;
     }
 }

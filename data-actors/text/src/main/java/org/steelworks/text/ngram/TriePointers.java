@@ -24,18 +24,18 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
      * @param start the offset of the array's header
      * @param pointers the number of pointers
      * @param largest the number of n-grams of the next length
-     * @param mostHighBits the result of {@link #mostHighBits}
+     * @param maxHighBits the result of {@link #maxHighBits}
      */
-    static TriePointers array(LargeBytes bytes, long start, long pointers, long largest, int mostHighBits) {
+    static TriePointers array(LargeBytes bytes, long start, long pointers, long largest, int maxHighBits) {
         int width = PackedBits.width(largest);
-        int high = highBits(pointers, largest, Math.min(width, mostHighBits));
+        int high = highBits(pointers, largest, Math.min(width, maxHighBits));
         long entries = (largest >>> (width - high)) + 1;
         // The size covers an 8-byte header, the array, and padding to align the array to 8 bytes.
         long array = (start + 7 & ~7L) + Long.BYTES;
         return new TriePointers(bytes, width - high, array, entries, Long.BYTES * (1 + entries) + 7);
     }
 
-    static int mostHighBits(LargeBytes bytes, long start) throws InvalidLanguageModel {
+    static int maxHighBits(LargeBytes bytes, long start) throws InvalidLanguageModel {
         if (start + 2 > bytes.size() || bytes.getByte(start) != VERSION) {
             throw new InvalidLanguageModel("its array-compressed pointers are not of version " + VERSION
                     + "; run a recent build_binary on the ARPA file");
@@ -44,14 +44,14 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
     }
 
     /** The number of high bits that minimizes the total size. Ties go to the shorter array. */
-    private static int highBits(long pointers, long largest, int most) {
+    private static int highBits(long pointers, long largest, int maxBits) {
         int width = PackedBits.width(largest);
         int best = 0;
-        long leastCost = Long.MAX_VALUE;
-        for (int high = 0; high <= most; high++) {
+        long minCost = Long.MAX_VALUE;
+        for (int high = 0; high <= maxBits; high++) {
             long cost = (largest >>> (width - high)) * Long.SIZE - pointers * high;
-            if (cost < leastCost) {
-                leastCost = cost;
+            if (cost < minCost) {
+                minCost = cost;
                 best = high;
             }
         }
@@ -59,21 +59,21 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
     }
 
     /**
-     * Stores the child range of an n-gram in {@code found}.
+     * Stores the child range of an n-gram in {@code match}.
      *
      * @param index the n-gram's index
      * @param bit the bit offset of its pointer from {@code base}
      * @param stride the number of bits per n-gram
      */
-    void read(long base, long index, long bit, int stride, NGramTables.Found found) {
-        found.node = PackedBits.read(bytes, base, bit, lowBits);
-        found.nodeEnd = PackedBits.read(bytes, base, bit + stride, lowBits);
+    void read(long base, long index, long bit, int stride, NGramTables.Found match) {
+        match.node = PackedBits.read(bytes, base, bit, lowBits);
+        match.nodeEnd = PackedBits.read(bytes, base, bit + stride, lowBits);
         if (entries > 0) {
             long high = high(index, 0);
-            found.node |= high << lowBits;
-            found.nodeEnd |= high(index + 1, high) << lowBits;
+            match.node |= high << lowBits;
+            match.nodeEnd |= high(index + 1, high) << lowBits;
         }
-        found.extendsLeft = found.node != found.nodeEnd;
+        match.extendsLeft = match.node != match.nodeEnd;
     }
 
     /**

@@ -10,7 +10,7 @@ import org.steelworks.text.bytes.LargeBytes;
  * Each higher order is then a bit-packed array of word index, weights and child pointer.
  */
 final class TrieTables implements NGramTables {
-    private static final int UNIGRAM = 16;
+    private static final int UNIGRAM_BYTES = 16;
 
     private final LargeBytes bytes;
     private final long vocabulary;
@@ -32,16 +32,16 @@ final class TrieTables implements NGramTables {
         long quantization = vocabulary + Long.BYTES * counts[0];
         weights = new TrieWeights(file, quantization, header);
         unigrams = quantization + weights.size();
-        long at = unigrams + (counts[0] + 2) * UNIGRAM;
-        int mostHighBits =
-                header.kind().hasArrayPointers() && counts.length > 2 ? TriePointers.mostHighBits(file, at) : 0;
+        long at = unigrams + (counts[0] + 2) * UNIGRAM_BYTES;
+        int maxHighBits =
+                header.kind().hasArrayPointers() && counts.length > 2 ? TriePointers.maxHighBits(file, at) : 0;
         levels = new Level[counts.length - 1];
         for (int i = 0; i < levels.length; i++) {
             boolean longest = i + 1 == levels.length;
             TriePointers pointers = longest
                     ? TriePointers.inline(file, 0)
                     : header.kind().hasArrayPointers()
-                            ? TriePointers.array(file, at, counts[i + 1] + 1, counts[i + 2], mostHighBits)
+                            ? TriePointers.array(file, at, counts[i + 1] + 1, counts[i + 2], maxHighBits)
                             : TriePointers.inline(file, counts[i + 2]);
             int wordBits = PackedBits.width(counts[0]);
             int stride = wordBits + weights.bits(longest) + pointers.lowBits();
@@ -90,51 +90,51 @@ final class TrieTables implements NGramTables {
     }
 
     @Override
-    public void unigram(int word, Found found) {
-        long at = unigrams + (long) word * UNIGRAM;
-        found.probability = bytes.getFloat(at);
-        found.backoff = bytes.getFloat(at + 4);
-        found.node = bytes.getLong(at + 8);
-        found.nodeEnd = bytes.getLong(at + UNIGRAM + 8);
-        found.extendsLeft = found.node != found.nodeEnd;
+    public void unigram(int word, Found match) {
+        long at = unigrams + (long) word * UNIGRAM_BYTES;
+        match.probability = bytes.getFloat(at);
+        match.backoff = bytes.getFloat(at + 4);
+        match.node = bytes.getLong(at + 8);
+        match.nodeEnd = bytes.getLong(at + UNIGRAM_BYTES + 8);
+        match.extendsLeft = match.node != match.nodeEnd;
     }
 
     @Override
-    public boolean middle(int length, int word, Found found) {
+    public boolean middle(int length, int word, Found match) {
         Level level = levels[length - 2];
-        long index = find(level, word, found);
+        long index = find(level, word, match);
         if (index < 0) {
             return false;
         }
         long bit = index * level.stride + level.wordBits;
-        weights.readMiddle(length, level.base, bit, found);
-        level.pointers.read(level.base, index, bit + weights.bits(false), level.stride, found);
+        weights.readMiddle(length, level.base, bit, match);
+        level.pointers.read(level.base, index, bit + weights.bits(false), level.stride, match);
         return true;
     }
 
     @Override
-    public boolean longest(int word, Found found) {
+    public boolean longest(int word, Found match) {
         Level level = levels[levels.length - 1];
-        long index = find(level, word, found);
+        long index = find(level, word, match);
         if (index < 0) {
             return false;
         }
-        weights.readLongest(level.base, index * level.stride + level.wordBits, found);
+        weights.readLongest(level.base, index * level.stride + level.wordBits, match);
         return true;
     }
 
     /** The index of the n-gram in the current child range that starts with this word, or -1. */
-    private long find(Level level, int word, Found found) {
-        long low = found.node;
+    private long find(Level level, int word, Found match) {
+        long low = match.node;
         // A corrupt file must not cause a read outside the level.
-        long high = Math.min(found.nodeEnd, level.count);
+        long high = Math.min(match.nodeEnd, level.count);
         while (low < high) {
             long middle = (low + high) >>> 1;
-            long there = PackedBits.read(bytes, level.base, middle * level.stride, level.wordBits);
-            if (there == word) {
+            long storedWord = PackedBits.read(bytes, level.base, middle * level.stride, level.wordBits);
+            if (storedWord == word) {
                 return middle;
             }
-            if (there < word) {
+            if (storedWord < word) {
                 low = middle + 1;
             } else {
                 high = middle;

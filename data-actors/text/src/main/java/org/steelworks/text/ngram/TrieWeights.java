@@ -11,8 +11,8 @@ import org.steelworks.text.bytes.LargeBytes;
  */
 final class TrieWeights {
     private static final int VERSION = 2;
-    private static final int HEAD = 8;
-    private static final int MOST_BITS = 25;
+    private static final int HEADER_BYTES = 8;
+    private static final int MAX_BITS = 25;
     private static final int SIGN = 1 << 31;
 
     private final LargeBytes bytes;
@@ -28,13 +28,13 @@ final class TrieWeights {
         this.order = header.counts().length;
         quantized = header.kind().isQuantized();
         if (quantized) {
-            if (start + HEAD > bytes.size() || bytes.getByte(start) != VERSION) {
+            if (start + HEADER_BYTES > bytes.size() || bytes.getByte(start) != VERSION) {
                 throw new InvalidLanguageModel("its quantization is not of version " + VERSION
                         + "; run a recent build_binary on the ARPA file");
             }
             probabilityBits = bytes.getByte(start + 1);
             backoffBits = bytes.getByte(start + 2);
-            if (Math.min(probabilityBits, backoffBits) < 1 || Math.max(probabilityBits, backoffBits) > MOST_BITS) {
+            if (Math.min(probabilityBits, backoffBits) < 1 || Math.max(probabilityBits, backoffBits) > MAX_BITS) {
                 throw new InvalidLanguageModel("it is damaged: its numbers are quantized to " + probabilityBits
                         + " and " + backoffBits + " bits");
             }
@@ -46,35 +46,35 @@ final class TrieWeights {
 
     /** The size of the quantization tables, in bytes. */
     long size() {
-        return quantized ? HEAD + (order - 2) * tablesOfOneLength() + (Float.BYTES << probabilityBits) : 0;
+        return quantized ? HEADER_BYTES + (order - 2) * tableBytesPerOrder() + (Float.BYTES << probabilityBits) : 0;
     }
 
-    private long tablesOfOneLength() {
+    private long tableBytesPerOrder() {
         return ((long) Float.BYTES << probabilityBits) + ((long) Float.BYTES << backoffBits);
     }
 
     /** The number of bits in one n-gram's weights. */
-    int bits(boolean longest) {
-        return longest ? probabilityBits : probabilityBits + backoffBits;
+    int bits(boolean isHighestOrder) {
+        return isHighestOrder ? probabilityBits : probabilityBits + backoffBits;
     }
 
     /** Reads the weights of an n-gram of {@code length} words, at bit offset {@code bit} from {@code base}. */
-    void readMiddle(int length, long base, long bit, NGramTables.Found found) {
+    void readMiddle(int length, long base, long bit, NGramTables.Found match) {
         if (quantized) {
-            long probabilities = start + HEAD + (length - 2) * tablesOfOneLength();
+            long probabilities = start + HEADER_BYTES + (length - 2) * tableBytesPerOrder();
             long backoffs = probabilities + ((long) Float.BYTES << probabilityBits);
-            found.backoff = bytes.getFloat(backoffs + Float.BYTES * PackedBits.read(bytes, base, bit, backoffBits));
-            found.probability = quantizedProbability(probabilities, base, bit + backoffBits);
+            match.backoff = bytes.getFloat(backoffs + Float.BYTES * PackedBits.read(bytes, base, bit, backoffBits));
+            match.probability = quantizedProbability(probabilities, base, bit + backoffBits);
         } else {
-            found.probability = plainProbability(base, bit);
-            found.backoff = Float.intBitsToFloat((int) PackedBits.read(bytes, base, bit + 31, 32));
+            match.probability = plainProbability(base, bit);
+            match.backoff = Float.intBitsToFloat((int) PackedBits.read(bytes, base, bit + 31, 32));
         }
     }
 
     /** Reads the probability of a highest-order n-gram. */
-    void readLongest(long base, long bit, NGramTables.Found found) {
-        found.probability = quantized
-                ? quantizedProbability(start + HEAD + (order - 2) * tablesOfOneLength(), base, bit)
+    void readLongest(long base, long bit, NGramTables.Found match) {
+        match.probability = quantized
+                ? quantizedProbability(start + HEADER_BYTES + (order - 2) * tableBytesPerOrder(), base, bit)
                 : plainProbability(base, bit);
     }
 

@@ -50,7 +50,7 @@ final class BpeEncoder implements PieceEncoder {
         private int[] lengths;
         private int[] previous;
         private int[] next;
-        private boolean[] fixed;
+        private boolean[] frozen;
         private int count;
         private final PriorityQueue<Pair> agenda = new PriorityQueue<>();
         /** The length of the left part of each UNUSED piece, which is needed to split it again at the end. */
@@ -60,17 +60,17 @@ final class BpeEncoder implements PieceEncoder {
             this.text = text;
             starts = new int[Math.max(16, length / 2)];
             lengths = new int[starts.length];
-            fixed = new boolean[starts.length];
+            frozen = new boolean[starts.length];
             for (int at = 0; at < length; ) {
                 if (count == starts.length) {
                     starts = Arrays.copyOf(starts, 2 * count);
                     lengths = Arrays.copyOf(lengths, 2 * count);
-                    fixed = Arrays.copyOf(fixed, 2 * count);
+                    frozen = Arrays.copyOf(frozen, 2 * count);
                 }
-                int own = userDefined.longest(text, at, length);
+                int userDefinedLength = userDefined.longestMatch(text, at, length);
                 starts[count] = at;
-                lengths[count] = own > 0 ? own : PieceBytes.announced(text, at, length);
-                fixed[count] = own > 0;
+                lengths[count] = userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, at, length);
+                frozen[count] = userDefinedLength > 0;
                 at += lengths[count++];
             }
             previous = new int[count];
@@ -99,15 +99,15 @@ final class BpeEncoder implements PieceEncoder {
                     offer(left, next[left]);
                 }
             }
-            Segmentation found = new Segmentation();
+            Segmentation result = new Segmentation();
             for (int i = count == 0 ? -1 : 0; i >= 0; i = next[i]) {
-                add(found, starts[i], starts[i] + lengths[i]);
+                add(result, starts[i], starts[i] + lengths[i]);
             }
-            return found;
+            return result;
         }
 
         private void offer(int left, int right) {
-            if (left < 0 || right < 0 || fixed[left] || fixed[right]) {
+            if (left < 0 || right < 0 || frozen[left] || frozen[right]) {
                 return;
             }
             int length = lengths[left] + lengths[right];
@@ -120,7 +120,7 @@ final class BpeEncoder implements PieceEncoder {
             }
         }
 
-        private void add(Segmentation found, int start, int end) {
+        private void add(Segmentation result, int start, int end) {
             Deque<int[]> open = new ArrayDeque<>();
             open.push(new int[] {start, end});
             while (!open.isEmpty()) {
@@ -128,7 +128,7 @@ final class BpeEncoder implements PieceEncoder {
                 int id = trie.find(text, part[0], part[1]);
                 Integer left = id != PieceTrie.NONE && kinds[id] == PieceModel.Kind.UNUSED ? leftLengths.get(id) : null;
                 if (left == null) {
-                    found.add(part[1], id == PieceTrie.NONE);
+                    result.add(part[1], id == PieceTrie.NONE);
                 } else {
                     open.push(new int[] {part[0] + left, part[1]});
                     open.push(new int[] {part[0], part[0] + left});

@@ -22,10 +22,10 @@ final class ByteSink {
         length += end - start;
     }
 
-    private void reserve(int more) {
-        if (more > bytes.length - length) {
+    private void reserve(int extraBytes) {
+        if (extraBytes > bytes.length - length) {
             // Throws for a text whose normalized form is longer than any array.
-            bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(length, more), (int) Math.min(2L * length, 1 << 30)));
+            bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(length, extraBytes), (int) Math.min(2L * length, 1 << 30)));
         }
     }
 

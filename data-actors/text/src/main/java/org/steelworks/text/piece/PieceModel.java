@@ -47,13 +47,13 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
      * The normalization settings.
      *
      * @param charsMap the serialized {@link ReplacementTable}, or empty for none
-     * @param blankInFront whether to prepend a space
-     * @param blankBehind whether to append a space
-     * @param singleBlanks whether to trim spaces and collapse runs of them
-     * @param visibleBlanks whether to replace spaces with U+2581
+     * @param addPrefixSpace whether to prepend a space
+     * @param addSuffixSpace whether to append a space
+     * @param collapseSpaces whether to trim spaces and collapse runs of them
+     * @param escapeSpaces whether to replace spaces with U+2581
      */
     record NormalizationRules(
-            byte[] charsMap, boolean blankInFront, boolean blankBehind, boolean singleBlanks, boolean visibleBlanks) {}
+            byte[] charsMap, boolean addPrefixSpace, boolean addSuffixSpace, boolean collapseSpaces, boolean escapeSpaces) {}
 
     PieceModel {
         pieces = List.copyOf(pieces);
@@ -85,10 +85,10 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
                 trainer.byteFallback(),
                 new NormalizationRules(
                         normalizer.charsMap(),
-                        normalizer.blank() && !trainer.blankBehind(),
-                        normalizer.blank() && trainer.blankBehind(),
-                        normalizer.singleBlanks(),
-                        normalizer.visibleBlanks()));
+                        normalizer.addDummySpace() && !trainer.addSuffixSpace(),
+                        normalizer.addDummySpace() && trainer.addSuffixSpace(),
+                        normalizer.collapseSpaces(),
+                        normalizer.escapeSpaces()));
     }
 
     private static Piece piece(WireFields fields) {
@@ -98,8 +98,8 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         while (fields.advance()) {
             switch (fields.number()) {
                 case 1 -> text = fields.content();
-                case 2 -> score = fields.number32();
-                case 3 -> kind = kind(fields.whole());
+                case 2 -> score = fields.floatValue();
+                case 3 -> kind = kind(fields.intValue());
                 default -> {
                     // extensions
                 }
@@ -118,7 +118,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         return Kind.values()[number - 1];
     }
 
-    private record Trainer(int type, boolean blankBehind, boolean byteFallback) {
+    private record Trainer(int type, boolean addSuffixSpace, boolean byteFallback) {
         Algorithm algorithm() {
             return switch (type) {
                 case 1 -> Algorithm.UNIGRAM;
@@ -133,40 +133,40 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
 
     private static Trainer trainer(WireFields fields) {
         int type = 1;
-        boolean blankBehind = false;
+        boolean addSuffixSpace = false;
         boolean byteFallback = false;
         while (fields.advance()) {
             switch (fields.number()) {
-                case 3 -> type = fields.whole();
-                case 24 -> blankBehind = fields.flag();
+                case 3 -> type = fields.intValue();
+                case 24 -> addSuffixSpace = fields.flag();
                 case 35 -> byteFallback = fields.flag();
                 default -> {
                     // The other fields only affect training.
                 }
             }
         }
-        return new Trainer(type, blankBehind, byteFallback);
+        return new Trainer(type, addSuffixSpace, byteFallback);
     }
 
-    private record Normalizer(byte[] charsMap, boolean blank, boolean singleBlanks, boolean visibleBlanks) {}
+    private record Normalizer(byte[] charsMap, boolean addDummySpace, boolean collapseSpaces, boolean escapeSpaces) {}
 
     private static Normalizer normalizer(WireFields fields) {
         byte[] charsMap = new byte[0];
-        boolean blank = true;
-        boolean singleBlanks = true;
-        boolean visibleBlanks = true;
+        boolean addDummySpace = true;
+        boolean collapseSpaces = true;
+        boolean escapeSpaces = true;
         while (fields.advance()) {
             switch (fields.number()) {
                 case 2 -> charsMap = fields.content();
-                case 3 -> blank = fields.flag();
-                case 4 -> singleBlanks = fields.flag();
-                case 5 -> visibleBlanks = fields.flag();
+                case 3 -> addDummySpace = fields.flag();
+                case 4 -> collapseSpaces = fields.flag();
+                case 5 -> escapeSpaces = fields.flag();
                 default -> {
                     // the rules' name and source
                 }
             }
         }
-        return new Normalizer(charsMap, blank, singleBlanks, visibleBlanks);
+        return new Normalizer(charsMap, addDummySpace, collapseSpaces, escapeSpaces);
     }
 
     private static void checkUnknown(List<Piece> pieces) {

@@ -5,56 +5,56 @@ package org.steelworks.text.piece;
  * rest, and collapses and escapes spaces. Immutable and thread-safe.
  */
 final class PieceNormalizer {
-    private static final byte[] VISIBLE_BLANK = {(byte) 0xE2, (byte) 0x96, (byte) 0x81};
-    private static final byte[] BLANK = {' '};
+    private static final byte[] ESCAPED_SPACE = {(byte) 0xE2, (byte) 0x96, (byte) 0x81};
+    private static final byte[] SPACE = {' '};
 
     private final PieceModel.NormalizationRules rules;
     private final ReplacementTable table;
     private final PieceTrie userDefined;
-    private final byte[] blank;
+    private final byte[] space;
 
     PieceNormalizer(PieceModel model) {
         rules = model.rules();
         table = new ReplacementTable(rules.charsMap());
         userDefined = new PieceTrie(model.pieces(), kind -> kind == PieceModel.Kind.USER_DEFINED);
-        blank = rules.visibleBlanks() ? VISIBLE_BLANK : BLANK;
+        space = rules.escapeSpaces() ? ESCAPED_SPACE : SPACE;
     }
 
     /** @param text valid UTF-8 */
     ByteSink normalize(byte[] text) {
         Source source = new Source(text);
         ByteSink out = new ByteSink(text.length + text.length / 2);
-        if (rules.singleBlanks()) {
-            while (source.next() && source.isOneBlank()) {
+        if (rules.collapseSpaces()) {
+            while (source.next() && source.isSingleSpace()) {
                 // Skip leading spaces.
             }
-            source.again();
+            source.rewind();
         }
         if (source.ended()) {
             return out;
         }
-        if (rules.blankInFront()) {
-            addBlank(out);
+        if (rules.addPrefixSpace()) {
+            addSpace(out);
         }
-        boolean behindBlank = rules.singleBlanks();
+        boolean afterSpace = rules.collapseSpaces();
         while (source.next()) {
             int start = source.start;
-            while (behindBlank && start < source.end && source.bytes[start] == ' ') {
+            while (afterSpace && start < source.end && source.bytes[start] == ' ') {
                 start++;
             }
             if (start < source.end) {
                 add(out, source.bytes, start, source.end);
-                behindBlank = source.bytes[source.end - 1] == ' ';
+                afterSpace = source.bytes[source.end - 1] == ' ';
             }
-            behindBlank &= rules.singleBlanks();
+            afterSpace &= rules.collapseSpaces();
         }
-        if (rules.singleBlanks()) {
-            while (out.endsWith(blank)) {
-                out.dropLast(blank.length);
+        if (rules.collapseSpaces()) {
+            while (out.endsWith(space)) {
+                out.dropLast(space.length);
             }
         }
-        if (rules.blankBehind()) {
-            addBlank(out);
+        if (rules.addSuffixSpace()) {
+            addSpace(out);
         }
         return out;
     }
@@ -62,15 +62,15 @@ final class PieceNormalizer {
     private void add(ByteSink out, byte[] bytes, int from, int to) {
         for (int i = from; i < to; i++) {
             if (bytes[i] == ' ') {
-                addBlank(out);
+                addSpace(out);
             } else {
                 out.add(bytes[i]);
             }
         }
     }
 
-    private void addBlank(ByteSink out) {
-        out.add(blank, 0, blank.length);
+    private void addSpace(ByteSink out) {
+        out.add(space, 0, space.length);
     }
 
     /** Iterates over a text, one replaceable sequence at a time. */
@@ -92,8 +92,8 @@ final class PieceNormalizer {
             if (at == text.length) {
                 return false;
             }
-            int own = userDefined.longest(text, at, text.length);
-            long replaced = own > 0 ? 0 : table.longest(text, at, text.length);
+            int userDefinedLength = userDefined.longestMatch(text, at, text.length);
+            long replaced = userDefinedLength > 0 ? 0 : table.longestMatch(text, at, text.length);
             if (replaced != 0) {
                 bytes = table.replacements();
                 start = (int) replaced;
@@ -102,14 +102,14 @@ final class PieceNormalizer {
             } else {
                 bytes = text;
                 start = at;
-                at += own > 0 ? own : PieceBytes.announced(text, at, text.length);
+                at += userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, at, text.length);
                 end = at;
             }
             return true;
         }
 
         /** Rewinds to the start of the last consumed sequence. */
-        void again() {
+        void rewind() {
             at = last;
         }
 
@@ -117,7 +117,7 @@ final class PieceNormalizer {
             return at == text.length;
         }
 
-        boolean isOneBlank() {
+        boolean isSingleSpace() {
             return end - start == 1 && bytes[start] == ' ';
         }
     }

@@ -10,7 +10,7 @@ final class PieceTrie {
     /** No such node. */
     static final int NONE = -1;
 
-    private static final int LARGEST = 1 << 23;
+    private static final int MAX_TOTAL_BYTES = 1 << 23;
 
     private final int[] keys;
     private final int[] targets;
@@ -23,9 +23,9 @@ final class PieceTrie {
         for (PieceModel.Piece piece : pieces) {
             bytes += wanted.test(piece.kind()) ? piece.utf8().length : 0;
         }
-        if (bytes >= LARGEST) {
+        if (bytes >= MAX_TOTAL_BYTES) {
             throw new InvalidPieceModel(
-                    "the SentencePiece model has " + bytes + " bytes of pieces; at most " + LARGEST + " are supported");
+                    "the SentencePiece model has " + bytes + " bytes of pieces; at most " + MAX_TOTAL_BYTES + " are supported");
         }
         int slots = Integer.highestOneBit((int) bytes + 1) * 4;
         keys = new int[slots];
@@ -76,19 +76,19 @@ final class PieceTrie {
     }
 
     /** The length in bytes of the longest piece that starts at {@code from}, or 0 if there is none. */
-    int longest(byte[] text, int from, int to) {
-        int longest = 0;
+    int longestMatch(byte[] text, int from, int to) {
+        int longestMatch = 0;
         int node = ROOT;
         for (int at = from; at < to; at++) {
             node = child(node, text[at]);
             if (node == NONE) {
-                return longest;
+                return longestMatch;
             }
             if (ids[node] != NONE) {
-                longest = at + 1 - from;
+                longestMatch = at + 1 - from;
             }
         }
-        return longest;
+        return longestMatch;
     }
 
     private int slot(int node, byte b) {

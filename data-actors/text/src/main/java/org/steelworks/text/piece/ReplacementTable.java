@@ -47,7 +47,7 @@ final class ReplacementTable {
      *
      * @return its length in the high 32 bits and the replacement's offset in the low 32, or 0 if there is none
      */
-    long longest(byte[] text, int from, int to) {
+    long longestMatch(byte[] text, int from, int to) {
         long found = 0;
         int node = units.length == 0 ? -1 : offset(units[0]);
         for (int at = from; at < to; at++) {
@@ -74,9 +74,9 @@ final class ReplacementTable {
         return replacements;
     }
 
-    /** The end offset of the replacement that starts at {@code place}. */
-    int end(int place) {
-        int end = place;
+    /** The end offset of the replacement that starts at {@code start}. */
+    int end(int start) {
+        int end = start;
         while (end < replacements.length && replacements[end] != 0) {
             end++;
         }

@@ -36,7 +36,7 @@ public final class SentencePieces {
     /** Returns the pieces, joined by single spaces. An unpaired surrogate is read as a question mark. */
     public String joined(String text) {
         ByteSink out = new ByteSink(text.length() * 2);
-        cut(text, (bytes, from, to) -> {
+        segment(text, (bytes, from, to) -> {
             if (out.length() > 0) {
                 out.add((byte) ' ');
             }
@@ -47,7 +47,7 @@ public final class SentencePieces {
 
     /** Passes the pieces to the callback in order. An unpaired surrogate is read as a question mark. */
     public void each(String text, Consumer<String> piece) {
-        cut(text, (bytes, from, to) -> piece.accept(new String(bytes, from, to - from, StandardCharsets.UTF_8)));
+        segment(text, (bytes, from, to) -> piece.accept(new String(bytes, from, to - from, StandardCharsets.UTF_8)));
     }
 
     /** Receives one piece as {@code bytes[from, to)}, which is only valid until the next call. */
@@ -55,7 +55,7 @@ public final class SentencePieces {
         void accept(byte[] bytes, int from, int to);
     }
 
-    private void cut(String text, Sink sink) {
+    private void segment(String text, Sink sink) {
         ByteSink normalized = normalizer.normalize(text.getBytes(StandardCharsets.UTF_8));
         byte[] bytes = normalized.array();
         Segmentation pieces = encoder.encode(bytes, normalized.length());

@@ -11,14 +11,14 @@ final class UnigramEncoder implements PieceEncoder {
     /** An unknown character scores this much below the least likely piece. */
     private static final float UNKNOWN_PENALTY = 10;
 
-    private static final int LONGEST_CHARACTER = 4;
+    private static final int MAX_CHAR_BYTES = 4;
 
     private final PieceTrie trie;
     private final float[] scores;
     private final PieceModel.Kind[] kinds;
     private final float unknownScore;
     private final float largestScore;
-    private final int longestPiece;
+    private final int maxPieceBytes;
 
     UnigramEncoder(PieceModel model) {
         List<PieceModel.Piece> pieces = model.pieces();
@@ -28,7 +28,7 @@ final class UnigramEncoder implements PieceEncoder {
         float smallest = Float.MAX_VALUE;
         // SentencePiece starts from C's FLT_MIN, which is positive. That affects the scores of user-defined pieces.
         float largest = Float.MIN_NORMAL;
-        int longest = LONGEST_CHARACTER;
+        int longest = MAX_CHAR_BYTES;
         for (int id = 0; id < scores.length; id++) {
             scores[id] = pieces.get(id).score();
             kinds[id] = pieces.get(id).kind();
@@ -44,19 +44,19 @@ final class UnigramEncoder implements PieceEncoder {
         }
         unknownScore = smallest - UNKNOWN_PENALTY;
         largestScore = largest;
-        longestPiece = longest;
+        maxPieceBytes = longest;
     }
 
     @Override
     public Segmentation encode(byte[] text, int length) {
-        Paths paths = new Paths(length, longestPiece);
+        Paths paths = new Paths(length, maxPieceBytes);
         for (int start = 0; start < length; ) {
-            int character = PieceBytes.announced(text, start, length);
+            int charBytes = PieceBytes.sequenceLength(text, start, length);
             float sum = paths.sum(start);
-            if (!offerPieces(paths, text, length, start, character, sum)) {
-                paths.offer(start + character, (short) -character, unknownScore + sum);
+            if (!offerPieces(paths, text, length, start, charBytes, sum)) {
+                paths.offer(start + charBytes, (short) -charBytes, unknownScore + sum);
             }
-            start += character;
+            start += charBytes;
         }
         return paths.best();
     }
@@ -65,7 +65,7 @@ final class UnigramEncoder implements PieceEncoder {
      * Extends the path with every piece that starts at {@code start}. Returns whether one of them is exactly the
      * character there.
      */
-    private boolean offerPieces(Paths paths, byte[] text, int length, int start, int character, float sum) {
+    private boolean offerPieces(Paths paths, byte[] text, int length, int start, int charBytes, float sum) {
         boolean covered = false;
         int node = PieceTrie.ROOT;
         for (int end = start; end < length; ) {
@@ -76,7 +76,7 @@ final class UnigramEncoder implements PieceEncoder {
             int id = trie.id(node);
             if (id != PieceTrie.NONE && kinds[id] != PieceModel.Kind.UNUSED) {
                 paths.offer(end, (short) (end - start), score(id, end - start) + sum);
-                covered |= end - start == character;
+                covered |= end - start == charBytes;
             }
         }
         return covered;
@@ -97,13 +97,13 @@ final class UnigramEncoder implements PieceEncoder {
         /** A ring buffer of path scores, for the offsets that a piece can still reach. */
         private final float[] sums;
 
-        Paths(int length, int longestPiece) {
+        Paths(int length, int maxPieceBytes) {
             lastPiece = new short[length + 1];
-            sums = new float[Integer.highestOneBit(longestPiece) * 2];
+            sums = new float[Integer.highestOneBit(maxPieceBytes) * 2];
         }
 
-        float sum(int place) {
-            return place == 0 ? 0 : sums[place & sums.length - 1];
+        float sum(int offset) {
+            return offset == 0 ? 0 : sums[offset & sums.length - 1];
         }
 
         void offer(int end, short piece, float sum) {
@@ -115,11 +115,11 @@ final class UnigramEncoder implements PieceEncoder {
         }
 
         Segmentation best() {
-            Segmentation found = new Segmentation();
+            Segmentation result = new Segmentation();
             for (int end = lastPiece.length - 1; end > 0; end -= Math.abs(lastPiece[end])) {
-                found.add(end, lastPiece[end] < 0);
+                result.add(end, lastPiece[end] < 0);
             }
-            return found;
+            return result;
         }
     }
 }

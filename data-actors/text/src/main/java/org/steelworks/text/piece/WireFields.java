@@ -45,11 +45,11 @@ final class WireFields {
             case DELIMITED -> {
                 long length = varint();
                 if (length < 0 || length > end - next) {
-                    throw broken("a field of " + length + " bytes reaches beyond its message");
+                    throw invalid("a field of " + length + " bytes reaches beyond its message");
                 }
                 skip((int) length);
             }
-            default -> throw broken("wire type " + wireType + " is unknown");
+            default -> throw invalid("wire type " + wireType + " is unknown");
         }
         return true;
     }
@@ -58,7 +58,7 @@ final class WireFields {
         return number;
     }
 
-    int whole() {
+    int intValue() {
         expect(VARINT);
         return (int) value;
     }
@@ -68,7 +68,7 @@ final class WireFields {
         return value != 0;
     }
 
-    float number32() {
+    float floatValue() {
         expect(FIXED32);
         return Float.intBitsToFloat((bytes[start] & 0xFF)
                 | (bytes[start + 1] & 0xFF) << 8
@@ -88,13 +88,13 @@ final class WireFields {
 
     private void expect(int type) {
         if (wireType != type) {
-            throw broken("field " + number + " has wire type " + wireType + ", expected " + type);
+            throw invalid("field " + number + " has wire type " + wireType + ", expected " + type);
         }
     }
 
     private void skip(int length) {
         if (length > end - next) {
-            throw broken("it ends inside field " + number);
+            throw invalid("it ends inside field " + number);
         }
         start = next;
         next += length;
@@ -104,7 +104,7 @@ final class WireFields {
         long result = 0;
         for (int shift = 0; shift < 64; shift += 7) {
             if (next == end) {
-                throw broken("it ends inside a number");
+                throw invalid("it ends inside a number");
             }
             byte b = bytes[next++];
             result |= (long) (b & 0x7F) << shift;
@@ -112,10 +112,10 @@ final class WireFields {
                 return result;
             }
         }
-        throw broken("a number has more than ten bytes");
+        throw invalid("a number has more than ten bytes");
     }
 
-    private InvalidPieceModel broken(String why) {
-        return new InvalidPieceModel("not a SentencePiece model: " + why + " (byte " + next + ")");
+    private InvalidPieceModel invalid(String reason) {
+        return new InvalidPieceModel("not a SentencePiece model: " + reason + " (byte " + next + ")");
     }
 }

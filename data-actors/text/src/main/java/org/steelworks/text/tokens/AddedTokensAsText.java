@@ -11,7 +11,7 @@ import org.steelworks.text.bpe.Vocabulary;
  */
 final class AddedTokensAsText {
     /** A private-use character for placeholders. Real text never has a number between two of them. */
-    private static final char UNWRITTEN = '\uF8F0';
+    private static final char PLACEHOLDER_MARK = '\uF8F0';
 
     private AddedTokensAsText() {}
 
@@ -27,7 +27,7 @@ final class AddedTokensAsText {
             // placeholder.
             if (vocabulary.id(token.path("content").asText()) < 0) {
                 String id = token.path("id").asText();
-                kept.add(((ObjectNode) token).deepCopy().put("content", UNWRITTEN + id + UNWRITTEN));
+                kept.add(((ObjectNode) token).deepCopy().put("content", PLACEHOLDER_MARK + id + PLACEHOLDER_MARK));
             }
         }
         definition.set("added_tokens", kept);

@@ -20,7 +20,7 @@ public record ChatTemplateText(String where, String text, Map<String, String> to
     private static final String FILE = "chat_template.jinja";
     private static final String CONFIG = "tokenizer_config.json";
     /** The file in which multimodal models store the template. */
-    private static final String ALONE = "chat_template.json";
+    private static final String JSON_FILE = "chat_template.json";
 
     private static final String KEY = "chat_template";
     private static final List<String> TOKENS =
@@ -44,8 +44,8 @@ public record ChatTemplateText(String where, String text, Map<String, String> to
         if (folder.has(FILE)) {
             return Optional.of(new ChatTemplateText(folder + "/" + FILE, folder.text(FILE), tokens(folder, config)));
         }
-        String file = config.hasNonNull(KEY) || !folder.has(ALONE) ? CONFIG : ALONE;
-        JsonNode template = (file.equals(CONFIG) ? config : folder.object(ALONE)).path(KEY);
+        String file = config.hasNonNull(KEY) || !folder.has(JSON_FILE) ? CONFIG : JSON_FILE;
+        JsonNode template = (file.equals(CONFIG) ? config : folder.object(JSON_FILE)).path(KEY);
         for (JsonNode named : template) {
             if (named.path("name").asText().equals("default")) {
                 template = named.path("template");
@@ -57,17 +57,17 @@ public record ChatTemplateText(String where, String text, Map<String, String> to
         if (!template.isTextual()) {
             throw folder.invalid(file, "key " + KEY + " is neither a string nor a list with a template named default");
         }
-        String where = folder + "/" + file + ", key " + KEY;
-        return Optional.of(new ChatTemplateText(where, template.textValue(), tokens(folder, config)));
+        String location = folder + "/" + file + ", key " + KEY;
+        return Optional.of(new ChatTemplateText(location, template.textValue(), tokens(folder, config)));
     }
 
     private static Map<String, String> tokens(TokenizerFolder folder, ObjectNode config) throws IOException {
-        ObjectNode others = folder.specialTokensMap();
+        ObjectNode specialTokensMap = folder.specialTokensMap();
         Map<String, String> tokens = new HashMap<>();
         for (String name : TOKENS) {
             String token = TokenizerFolder.tokenText(config.path(name));
             if (token.isEmpty()) {
-                token = TokenizerFolder.tokenText(others.path(name));
+                token = TokenizerFolder.tokenText(specialTokensMap.path(name));
             }
             if (!token.isEmpty()) {
                 tokens.put(name, token);

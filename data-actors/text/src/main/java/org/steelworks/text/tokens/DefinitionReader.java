@@ -24,8 +24,8 @@ final class DefinitionReader {
      * @throws InvalidTokenizer when files are missing or wrong
      */
     static TokenizerDefinition read(TokenizerFolder folder) throws IOException {
-        TokenizerDefinition definition = folder.has(TokenizerFolder.WHOLE)
-                ? folder.parse(TokenizerFolder.WHOLE, new DefinitionReader(folder)::definition)
+        TokenizerDefinition definition = folder.has(TokenizerFolder.TOKENIZER_JSON)
+                ? folder.parse(TokenizerFolder.TOKENIZER_JSON, new DefinitionReader(folder)::definition)
                 : BpeDefinition.build(folder);
         if (definition.vocabulary().size() == 0) {
             throw folder.invalid(
@@ -59,7 +59,7 @@ final class DefinitionReader {
             String name = json.currentName();
             JsonToken value = json.nextToken();
             if (name.equals("vocab") && value == JsonToken.START_OBJECT) {
-                readVocabulary(TokenizerFolder.WHOLE, json);
+                readVocabulary(TokenizerFolder.TOKENIZER_JSON, json);
                 model.putObject(name);
             } else if (name.equals("merges") && value == JsonToken.START_ARRAY) {
                 readMerges(json);
@@ -99,7 +99,7 @@ final class DefinitionReader {
             JsonNode pair = tree(json);
             if (pair.size() != 2 || !pair.path(0).isTextual() || !pair.path(1).isTextual()) {
                 throw folder.invalid(
-                        TokenizerFolder.WHOLE, "merge " + (merges.size() + 1) + " is not a pair of tokens");
+                        TokenizerFolder.TOKENIZER_JSON, "merge " + (merges.size() + 1) + " is not a pair of tokens");
             }
             merges.add(pair.path(0).textValue(), pair.path(1).textValue());
         }

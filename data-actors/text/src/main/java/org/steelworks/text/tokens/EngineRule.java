@@ -35,8 +35,8 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
 
     /** Thrown for a component that the built-in encoder does not support. */
     private static final class Unknown extends RuntimeException {
-        Unknown(String why) {
-            super(why, null, false, false);
+        Unknown(String reason) {
+            super(reason, null, false, false);
         }
     }
 
@@ -55,27 +55,27 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         checkTokens();
         check(isByteLevel(definition.path("decoder")), "its decoder is not ByteLevel");
         checkProcessor(definition.path("post_processor"));
-        boolean composes = composes(definition.path("normalizer"));
+        boolean usesNfc = usesNfc(definition.path("normalizer"));
         JsonNode split = definition.path("pre_tokenizer");
         boolean sequence = split.path("type").asText().equals("Sequence");
         JsonNode byteLevel = sequence ? split.path("pretokenizers").path(1) : split;
         check(isByteLevel(byteLevel), "its pre_tokenizer does not end with ByteLevel");
-        boolean ownSplit = byteLevel.path("use_regex").asBoolean(true);
-        check(ownSplit != sequence, "its pre_tokenizer splits with none or two patterns");
+        boolean useRegex = byteLevel.path("use_regex").asBoolean(true);
+        check(useRegex != sequence, "its pre_tokenizer splits with none or two patterns");
         WordSplit words = sequence ? split(split.path("pretokenizers")) : WordSplit.GPT2;
         PrefixSpace prefix = !byteLevel.path("add_prefix_space").asBoolean()
                 ? PrefixSpace.NOWHERE
                 : sequence ? PrefixSpace.BEFORE_WORD : PrefixSpace.BEFORE_TEXT;
-        boolean whole = definition.path("model").path("ignore_merges").asBoolean(false);
+        boolean ignoreMerges = definition.path("model").path("ignore_merges").asBoolean(false);
         return new ByteLevel(
-                new ByteLevelBpe.Steps(composes, words, prefix, whole),
+                new ByteLevelBpe.Steps(usesNfc, words, prefix, ignoreMerges),
                 added(),
                 "ids come from our encoder for byte-level BPE, with the split of " + words);
     }
 
-    private static void check(boolean known, String why) {
-        if (!known) {
-            throw new Unknown(why);
+    private static void check(boolean supported, String reason) {
+        if (!supported) {
+            throw new Unknown(reason);
         }
     }
 
@@ -93,13 +93,13 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
     private void checkTokens() {
         check(definition.path("model").path("vocab").isObject(), "its vocabulary is no object");
         BitSet ids = new BitSet();
-        for (int number = 0; number < vocabulary.size(); number++) {
-            int id = vocabulary.idOf(number);
+        for (int index = 0; index < vocabulary.size(); index++) {
+            int id = vocabulary.idOf(index);
             check(id >= 0 && id < ByteLevelBpe.MAX_IDS, "a token has the id " + id);
             check(!ids.get(id), "two tokens have the id " + id);
             ids.set(id);
         }
-        check(ByteLevelBpe.holdsAllBytes(vocabulary), "its vocabulary does not hold all bytes");
+        check(ByteLevelBpe.coversAllBytes(vocabulary), "its vocabulary does not hold all bytes");
     }
 
     private static boolean isByteLevel(JsonNode step) {
@@ -131,7 +131,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         }
     }
 
-    private static boolean composes(JsonNode normalizer) {
+    private static boolean usesNfc(JsonNode normalizer) {
         if (normalizer.isMissingNode() || normalizer.isNull()) {
             return false;
         }
@@ -150,9 +150,9 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
                         && !split.path("invert").booleanValue(),
                 "its pre_tokenizer is not one Split and ByteLevel");
         String pattern = split.path("pattern").path("Regex").asText();
-        for (WordSplit known : WordSplit.values()) {
-            if (known.pattern().equals(pattern)) {
-                return known;
+        for (WordSplit candidate : WordSplit.values()) {
+            if (candidate.pattern().equals(pattern)) {
+                return candidate;
             }
         }
         throw new Unknown("it splits with a pattern of its own");
@@ -160,7 +160,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
 
     /** Reads the added tokens, and checks that the library would assign the same IDs as the file declares. */
     private List<AddedToken> added() {
-        Map<String, Integer> given = new HashMap<>();
+        Map<String, Integer> seen = new HashMap<>();
         int largest = -1;
         List<AddedToken> added = new ArrayList<>();
         for (JsonNode token : definition.path("added_tokens")) {
@@ -174,7 +174,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
             check(
                     token.path("id").asInt(-1) == id,
                     "the added token '" + content + "' has another id than the library gives it, " + id);
-            check(given.put(content, id) == null, "the added token '" + content + "' occurs twice");
+            check(seen.put(content, id) == null, "the added token '" + content + "' occurs twice");
             largest = Math.max(largest, id);
             added.add(new AddedToken(
                     id,

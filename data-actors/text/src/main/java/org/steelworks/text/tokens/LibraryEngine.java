@@ -26,9 +26,9 @@ final class LibraryEngine implements TokenEngine {
     private final String name;
     private final HuggingFaceTokenizer library;
     private final Definition literal;
-    private final ReentrantReadWriteLock life = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock closeLock = new ReentrantReadWriteLock();
     /** The tokenizer for literal encoding. It is created lazily, because few texts need it. */
-    private HuggingFaceTokenizer literally;
+    private HuggingFaceTokenizer literalTokenizer;
 
     private LibraryEngine(String name, HuggingFaceTokenizer library, Definition literal) {
         this.name = name;
@@ -39,13 +39,13 @@ final class LibraryEngine implements TokenEngine {
     /**
      * Loads a tokenizer into the library.
      *
-     * @param whole the normal definition
+     * @param definition the normal definition
      * @param literal the definition that treats added tokens as plain text, loaded on first use
      * @param name the tokenizer's name, for messages
      * @throws InvalidTokenizer if the library rejects the definition
      */
-    static LibraryEngine load(Definition whole, Definition literal, String name) throws IOException {
-        return new LibraryEngine(name, open(whole, name), literal);
+    static LibraryEngine load(Definition definition, Definition literal, String name) throws IOException {
+        return new LibraryEngine(name, open(definition, name), literal);
     }
 
     private static HuggingFaceTokenizer open(Definition definition, String name) throws IOException {
@@ -66,29 +66,29 @@ final class LibraryEngine implements TokenEngine {
 
     @Override
     public int[] encodeLiterally(String text) {
-        return encode(text, literally());
+        return encode(text, literalTokenizer());
     }
 
-    private synchronized HuggingFaceTokenizer literally() {
-        if (literally == null) {
-            life.readLock().lock();
+    private synchronized HuggingFaceTokenizer literalTokenizer() {
+        if (literalTokenizer == null) {
+            closeLock.readLock().lock();
             try {
                 // Throws if the engine is closed, so that no new native tokenizer is leaked.
                 library.getHandle();
-                literally = open(literal, name);
+                literalTokenizer = open(literal, name);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             } finally {
-                life.readLock().unlock();
+                closeLock.readLock().unlock();
             }
         }
-        return literally;
+        return literalTokenizer;
     }
 
-    private int[] encode(String text, HuggingFaceTokenizer by) {
-        life.readLock().lock();
+    private int[] encode(String text, HuggingFaceTokenizer tokenizer) {
+        closeLock.readLock().lock();
         try {
-            long encoding = TokenizersLibrary.LIB.encode(by.getHandle(), text, false);
+            long encoding = TokenizersLibrary.LIB.encode(tokenizer.getHandle(), text, false);
             try {
                 return Arrays.stream(TokenizersLibrary.LIB.getTokenIds(encoding))
                         .mapToInt(Math::toIntExact)
@@ -97,31 +97,31 @@ final class LibraryEngine implements TokenEngine {
                 TokenizersLibrary.LIB.deleteEncoding(encoding);
             }
         } finally {
-            life.readLock().unlock();
+            closeLock.readLock().unlock();
         }
     }
 
     @Override
     public String decode(int[] ids, boolean skipSpecial) {
-        long[] wide = Arrays.stream(ids).asLongStream().toArray();
-        life.readLock().lock();
+        long[] longIds = Arrays.stream(ids).asLongStream().toArray();
+        closeLock.readLock().lock();
         try {
-            return TokenizersLibrary.LIB.decode(library.getHandle(), wide, skipSpecial);
+            return TokenizersLibrary.LIB.decode(library.getHandle(), longIds, skipSpecial);
         } finally {
-            life.readLock().unlock();
+            closeLock.readLock().unlock();
         }
     }
 
     @Override
     public synchronized void close() {
-        life.writeLock().lock();
+        closeLock.writeLock().lock();
         try {
             library.close();
-            if (literally != null) {
-                literally.close();
+            if (literalTokenizer != null) {
+                literalTokenizer.close();
             }
         } finally {
-            life.writeLock().unlock();
+            closeLock.writeLock().unlock();
         }
     }
 

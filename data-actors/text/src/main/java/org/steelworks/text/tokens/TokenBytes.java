@@ -13,7 +13,7 @@ import org.steelworks.text.bpe.Vocabulary;
 /** The raw bytes of each token, which may be an incomplete UTF-8 character. Immutable and thread-safe. */
 final class TokenBytes {
     private static final Pattern SINGLE_BYTE = Pattern.compile("<0x([0-9A-Fa-f]{2})>");
-    private static final char VISIBLE_BLANK = '\u2581';
+    private static final char ESCAPED_SPACE = '\u2581';
 
     private final byte[][] bytes;
 
@@ -26,9 +26,9 @@ final class TokenBytes {
         int largest = added.keySet().stream().reduce(vocabulary.largestId(), Math::max);
         bytes = new byte[largest + 1][];
         boolean byteLevel = definition.frame().path("decoder").toString().contains("\"ByteLevel\"");
-        for (int number = 0; number < vocabulary.size(); number++) {
-            String text = vocabulary.text(number);
-            bytes[vocabulary.idOf(number)] = byteLevel ? shown(text) : spelled(text);
+        for (int index = 0; index < vocabulary.size(); index++) {
+            String text = vocabulary.text(index);
+            bytes[vocabulary.idOf(index)] = byteLevel ? decodeByteLevel(text) : decodePiece(text);
         }
         added.forEach((id, text) -> bytes[id] = text.getBytes(StandardCharsets.UTF_8));
     }
@@ -39,7 +39,7 @@ final class TokenBytes {
         return found == null ? new byte[0] : found.clone();
     }
 
-    private static byte[] shown(String text) {
+    private static byte[] decodeByteLevel(String text) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         text.codePoints().forEach(character -> {
             int value = ByteAlphabet.value(character);
@@ -52,10 +52,10 @@ final class TokenBytes {
         return out.toByteArray();
     }
 
-    private static byte[] spelled(String text) {
+    private static byte[] decodePiece(String text) {
         Matcher single = SINGLE_BYTE.matcher(text);
         return single.matches()
                 ? new byte[] {(byte) Integer.parseInt(single.group(1), 16)}
-                : text.replace(VISIBLE_BLANK, ' ').getBytes(StandardCharsets.UTF_8);
+                : text.replace(ESCAPED_SPACE, ' ').getBytes(StandardCharsets.UTF_8);
     }
 }

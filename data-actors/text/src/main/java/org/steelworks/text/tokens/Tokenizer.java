@@ -60,28 +60,28 @@ public final class Tokenizer implements AutoCloseable {
 
     private static TokenEngine engine(
             TokenizerFolder folder, TokenizerDefinition definition, EngineRule.Decision decision) throws IOException {
-        if (decision instanceof EngineRule.ByteLevel known) {
+        if (decision instanceof EngineRule.ByteLevel byteLevel) {
             try {
                 ByteLevelBpe encoder =
-                        new ByteLevelBpe(known.steps(), definition.vocabulary(), definition.merges(), known.added());
+                        new ByteLevelBpe(byteLevel.steps(), definition.vocabulary(), definition.merges(), byteLevel.added());
                 return new ByteLevelEngine(encoder, folder.toString());
             } catch (IllegalArgumentException e) {
                 throw new InvalidTokenizer(
                         "tokenizer " + folder + ": " + e.getMessage() + "; copy the files again from their source", e);
             }
         }
-        LibraryEngine.Definition whole = () -> json(folder, definition);
+        LibraryEngine.Definition normal = () -> json(folder, definition);
         LibraryEngine.Definition literal = () -> {
-            ObjectNode changed = (ObjectNode) TokenizerFolder.JSON.readTree(whole.json());
+            ObjectNode changed = (ObjectNode) TokenizerFolder.JSON.readTree(normal.json());
             AddedTokensAsText.apply(changed, definition.vocabulary());
             return changed.toString();
         };
-        return LibraryEngine.load(whole, literal, folder.toString());
+        return LibraryEngine.load(normal, literal, folder.toString());
     }
 
     private static String json(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
-        if (folder.has(TokenizerFolder.WHOLE)) {
-            return folder.text(TokenizerFolder.WHOLE);
+        if (folder.has(TokenizerFolder.TOKENIZER_JSON)) {
+            return folder.text(TokenizerFolder.TOKENIZER_JSON);
         }
         ByteArrayOutputStream json = new ByteArrayOutputStream();
         definition.write(definition.frame(), json);
@@ -94,7 +94,7 @@ public final class Tokenizer implements AutoCloseable {
      * @throws IllegalArgumentException if the text contains an unpaired surrogate
      */
     public int[] encode(String text) {
-        return engine.encode(valid(text));
+        return engine.encode(requireValid(text));
     }
 
     /**
@@ -133,8 +133,8 @@ public final class Tokenizer implements AutoCloseable {
         if (special().eos().isPresent() || !folder.has("config.json")) {
             return special().eos();
         }
-        JsonNode named = folder.object("config.json").path("eos_token_id");
-        int id = (named.isArray() ? named.path(0) : named).asInt(-1);
+        JsonNode eosIds = folder.object("config.json").path("eos_token_id");
+        int id = (eosIds.isArray() ? eosIds.path(0) : eosIds).asInt(-1);
         return special().byText().containsValue(id) ? OptionalInt.of(id) : OptionalInt.empty();
     }
 
@@ -150,7 +150,7 @@ public final class Tokenizer implements AutoCloseable {
      * @throws IllegalArgumentException as in {@link #encode}
      */
     public int[] encodeLiterally(String text) {
-        return engine.encodeLiterally(valid(text));
+        return engine.encodeLiterally(requireValid(text));
     }
 
     /** A chat template with the added tokens of this tokenizer. */
@@ -160,7 +160,7 @@ public final class Tokenizer implements AutoCloseable {
 
     /** Encodes a rendered conversation. Special-token strings inside messages are encoded as plain text. */
     public int[] encodeChat(MarkedText text, SpelledTokens tokens) {
-        List<SpelledTokens.Piece> pieces = tokens.cut(text);
+        List<SpelledTokens.Piece> pieces = tokens.split(text);
         return pieces.size() == 1
                 ? ids(pieces.get(0))
                 : pieces.stream()
@@ -172,11 +172,11 @@ public final class Tokenizer implements AutoCloseable {
         return piece.isLiteral() ? encodeLiterally(piece.text()) : encode(piece.text());
     }
 
-    private static String valid(String text) {
-        int broken = unpairedSurrogate(text);
-        if (broken >= 0) {
+    private static String requireValid(String text) {
+        int invalidIndex = unpairedSurrogate(text);
+        if (invalidIndex >= 0) {
             throw new IllegalArgumentException(
-                    "the text holds half of a surrogate pair at UTF-16 index " + broken + ": it is not valid Unicode");
+                    "the text holds half of a surrogate pair at UTF-16 index " + invalidIndex + ": it is not valid Unicode");
         }
         return text;
     }
@@ -241,8 +241,8 @@ public final class Tokenizer implements AutoCloseable {
      * Whether a stored digest belongs to this tokenizer. It also accepts digests of the same tokenizer as saved by
      * other library versions, which may differ from {@link #digest}.
      */
-    public boolean hasDigest(String kept) {
-        return identity.isOf(kept);
+    public boolean hasDigest(String stored) {
+        return identity.matchesDigest(stored);
     }
 
     /** Index of the first UTF-16 unit that is half of a surrogate pair, or -1. */

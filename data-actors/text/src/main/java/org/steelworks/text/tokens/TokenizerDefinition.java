@@ -37,10 +37,10 @@ public record TokenizerDefinition(ObjectNode frame, Vocabulary vocabulary, Merge
      * Writes the given JSON with the vocabulary and merges filled in. Keys are sorted, and merges are written as
      * strings.
      */
-    public void write(ObjectNode withFrame, OutputStream out) throws IOException {
+    public void write(ObjectNode skeleton, OutputStream out) throws IOException {
         try (JsonGenerator json = TokenizerFolder.JSON.getFactory().createGenerator(out)) {
             json.writeStartObject();
-            for (var field : sorted(withFrame).entrySet()) {
+            for (var field : sorted(skeleton).entrySet()) {
                 json.writeFieldName(field.getKey());
                 if (field.getKey().equals("model") && field.getValue().isObject()) {
                     writeModel(field.getValue(), json);

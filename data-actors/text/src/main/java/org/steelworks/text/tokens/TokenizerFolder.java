@@ -34,7 +34,7 @@ public final class TokenizerFolder {
             .build();
 
     /** The file that holds a whole tokenizer. */
-    public static final String WHOLE = "tokenizer.json";
+    public static final String TOKENIZER_JSON = "tokenizer.json";
 
     private final Path folder;
 
@@ -71,7 +71,7 @@ public final class TokenizerFolder {
     }
 
     /** Reads the one object that a JSON file holds. */
-    <T> T parse(String name, Reading<T> reading) throws IOException {
+    <T> T parse(String name, Reading<T> reader) throws IOException {
         try (Reader text = new InputStreamReader(
                         Files.newInputStream(folder.resolve(name)), StandardCharsets.UTF_8.newDecoder());
                 JsonParser json = JSON.createParser(text)) {
@@ -79,7 +79,7 @@ public final class TokenizerFolder {
                 throw new InvalidTokenizer(
                         folder.resolve(name) + ": is JSON, but not an object; it is not a tokenizer file");
             }
-            T read = reading.read(json);
+            T read = reader.read(json);
             if (json.nextToken() != null) {
                 throw new JsonParseException(json, "text after the object");
             }
@@ -107,8 +107,8 @@ public final class TokenizerFolder {
         return new InvalidTokenizer(folder.resolve(name) + ": not UTF-8 text; copy the file again from its source", e);
     }
 
-    InvalidTokenizer invalid(String name, String why) {
-        return new InvalidTokenizer(folder.resolve(name) + ": " + why);
+    InvalidTokenizer invalid(String name, String reason) {
+        return new InvalidTokenizer(folder.resolve(name) + ": " + reason);
     }
 
     @Override

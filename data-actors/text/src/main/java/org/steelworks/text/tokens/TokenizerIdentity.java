@@ -20,7 +20,7 @@ import org.steelworks.text.bpe.Vocabulary;
 /** A tokenizer's metadata: special tokens, size, token bytes and digest. Thread-safe. */
 final class TokenizerIdentity {
     /** Keys that the digest excludes, because encoding applies no truncation, padding or post-processing. */
-    private static final List<String> NOT_IDENTITY = List.of("version", "truncation", "padding", "post_processor");
+    private static final List<String> EXCLUDED_KEYS = List.of("version", "truncation", "padding", "post_processor");
 
     private final TokenizerDefinition definition;
     private final SpecialTokens special;
@@ -56,14 +56,14 @@ final class TokenizerIdentity {
                 specials.put(content, id);
             }
         }
-        OptionalInt pad = named(folder, "pad_token", vocabulary, added);
-        OptionalInt eos = named(folder, "eos_token", vocabulary, added);
+        OptionalInt pad = configuredToken(folder, "pad_token", vocabulary, added);
+        OptionalInt eos = configuredToken(folder, "eos_token", vocabulary, added);
         Set<String> ordinary = new HashSet<>(added.keySet());
         ordinary.removeAll(specials.keySet());
         return new TokenizerIdentity(definition, new SpecialTokens(pad, eos, specials, ordinary), size, largest);
     }
 
-    private static OptionalInt named(
+    private static OptionalInt configuredToken(
             TokenizerFolder folder, String key, Vocabulary vocabulary, Map<String, Integer> added) throws IOException {
         String file = "tokenizer_config.json";
         String text = TokenizerFolder.tokenText(folder.config().path(key));
@@ -105,27 +105,27 @@ final class TokenizerIdentity {
     /** A SHA-256 digest of everything that affects encoding and decoding, in canonical form. */
     synchronized String digest() {
         if (digest.isEmpty()) {
-            digest = digest(DefinitionForms.full(definition.frame()));
+            digest = digest(DefinitionForms.canonical(definition.frame()));
         }
         return digest;
     }
 
     /** Whether a digest matches any equivalent serialization of this tokenizer. */
-    boolean isOf(String other) {
+    boolean matchesDigest(String other) {
         return digest().equals(other)
                 || DefinitionForms.all(definition.frame()).stream().skip(1).anyMatch(form -> digest(form)
                         .equals(other));
     }
 
     private String digest(ObjectNode form) {
-        ObjectNode counting = TokenizerFolder.JSON.createObjectNode();
-        counting.setAll(form);
-        counting.remove(NOT_IDENTITY);
-        counting.put("pad", special.pad().orElse(-1));
-        counting.put("eos", special.eos().orElse(-1));
+        ObjectNode hashed = TokenizerFolder.JSON.createObjectNode();
+        hashed.setAll(form);
+        hashed.remove(EXCLUDED_KEYS);
+        hashed.put("pad", special.pad().orElse(-1));
+        hashed.put("eos", special.eos().orElse(-1));
         try {
             MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-            definition.write(counting, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
+            definition.write(hashed, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
             return HexFormat.of().formatHex(sha256.digest());
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);

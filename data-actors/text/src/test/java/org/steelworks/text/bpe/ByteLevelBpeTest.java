@@ -31,7 +31,7 @@ class ByteLevelBpeTest {
     }
 
     @Test
-    void joinsTheLowestRankFirstAndTheLeftmostOfEqualOnes() {
+    void mergesLowestRankFirstAndLeftmostOnTies() {
         merge("b", "c");
         merge("a", "b");
         merge("a", "a");
@@ -46,7 +46,7 @@ class ByteLevelBpeTest {
     }
 
     @Test
-    void countsTheLastOfEqualPairs() {
+    void usesTheLastRankOfADuplicateMerge() {
         merge("a", "b");
         merge("b", "c");
         merges.add("a b");
@@ -56,7 +56,7 @@ class ByteLevelBpeTest {
 
     /** The linear-scan and heap implementations must both match a naive reference. */
     @Test
-    void longWordsAreJoinedAsShortOnes() {
+    void longAndShortWordsMatchNaiveMerging() {
         Random random = new Random(3);
         List<String> tokens = new ArrayList<>(List.of("a", "b", "c"));
         for (int i = 0; i < 200; i++) {
@@ -122,15 +122,15 @@ class ByteLevelBpeTest {
     void aLongTextLeavesNoTraceInTheNext() {
         merge("a", "b");
         ByteLevelBpe encoder = encoder();
-        int[] short1 = encoder.encode("ab ab cab");
+        int[] expected = encoder.encode("ab ab cab");
         encoder.encode("ab".repeat(100_000) + " x");
 
-        assertThat(encoder.encode("ab ab cab")).isEqualTo(short1).containsExactly(256, ' ', 256, ' ', 'c', 256);
+        assertThat(encoder.encode("ab ab cab")).isEqualTo(expected).containsExactly(256, ' ', 256, ' ', 'c', 256);
         assertThat(encoder.encode("")).isEmpty();
     }
 
     @Test
-    void bytesThatAreNoTextBecomeReplacementCharacters() {
+    void invalidUtf8BecomesReplacementCharacters() {
         ByteLevelBpe encoder = encoder();
 
         assertThat(encoder.decode(new int[] {0xE4, 0xB8, 'a'}, false)).isEqualTo("\uFFFDa");

@@ -139,16 +139,16 @@ class CharacterClassesTest {
 
     @Test
     void randomCompositionsAreThoseOfTheLibrary() throws IOException {
-        List<Integer> concerned = new ArrayList<>();
-        List<Integer> late = new ArrayList<>();
+        List<Integer> composing = new ArrayList<>();
+        List<Integer> newerMarks = new ArrayList<>();
         for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
             if (CharacterClasses.composes(codePoint)) {
-                concerned.add(codePoint);
+                composing.add(codePoint);
             } else if (UCharacter.getCombiningClass(codePoint) != 0) {
-                late.add(codePoint);
+                newerMarks.add(codePoint);
             }
         }
-        assertThat(late).as("marks that Unicode 9 does not have").hasSizeGreaterThan(100);
+        assertThat(newerMarks).as("marks that Unicode 9 does not have").hasSizeGreaterThan(100);
         List<Integer> bases = "aeEhiouASTxぁかハ하\u1100\u1161\u09C7\u0DD9\u1B05≠=<\u05D0\u0627\u03B1"
                 .codePoints()
                 .boxed()
@@ -160,7 +160,7 @@ class CharacterClassesTest {
                 int length = 1 + random.nextInt(12);
                 for (int k = 0; k < length; k++) {
                     int kind = random.nextInt(10);
-                    List<Integer> from = kind < 6 ? concerned : kind < 7 ? late : bases;
+                    List<Integer> from = kind < 6 ? composing : kind < 7 ? newerMarks : bases;
                     // marks of the Latin, Greek and Vietnamese alphabets combine most
                     text.appendCodePoint(
                             kind < 3 ? 0x300 + random.nextInt(0x50) : from.get(random.nextInt(from.size())));
@@ -192,7 +192,7 @@ class CharacterClassesTest {
         ranges(table, 'L', c -> UCharacter.isLetter(c));
         ranges(table, 'N', CharacterClassesTest::isNumber);
         ranges(table, 'S', UCharacter::isUWhiteSpace);
-        ranges(table, 'C', CharacterClassesTest::isConcerned);
+        ranges(table, 'C', CharacterClassesTest::mayChangeInNfc);
         return table.toString();
     }
 
@@ -203,17 +203,17 @@ class CharacterClassesTest {
                 || type == UCharacter.OTHER_NUMBER;
     }
 
-    private static boolean isConcerned(int codePoint) {
+    private static boolean mayChangeInNfc(int codePoint) {
         return UCharacter.getAge(codePoint).compareTo(UNICODE_9) <= 0
                 && (UCharacter.getCombiningClass(codePoint) != 0
                         || Normalizer2.getNFCInstance().quickCheck(Character.toString(codePoint))
                                 != com.ibm.icu.text.Normalizer.YES);
     }
 
-    private static void ranges(StringBuilder table, char name, java.util.function.IntPredicate holds) {
+    private static void ranges(StringBuilder table, char name, java.util.function.IntPredicate predicate) {
         int first = -1;
         for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT + 1; codePoint++) {
-            boolean in = codePoint <= Character.MAX_CODE_POINT && !isSurrogate(codePoint) && holds.test(codePoint);
+            boolean in = codePoint <= Character.MAX_CODE_POINT && !isSurrogate(codePoint) && predicate.test(codePoint);
             if (in && first < 0) {
                 first = codePoint;
             } else if (!in && first >= 0) {

@@ -13,12 +13,12 @@ class CallScannerTest {
     private static final CallFormat BARE = new CallFormat("{\"name\": ", ", \"parameters\": ", "}", "");
 
     /** Scans an answer with every chunk size, checks that the results agree, and returns the result. */
-    private static String scan(CallFormat format, int mostCalls, String answer) {
+    private static String scan(CallFormat format, int maxCalls, String answer) {
         Set<String> results = new HashSet<>();
         for (int size = 1; size <= answer.length(); size++) {
             StringBuilder parts = new StringBuilder();
             CallScanner scanner =
-                    new CallScanner(List.of(format), Set.of("tide"), mostCalls, new CallScanner.Listener() {
+                    new CallScanner(List.of(format), Set.of("tide"), maxCalls, new CallScanner.Listener() {
                         @Override
                         public void text(String text) {
                             parts.append(text);

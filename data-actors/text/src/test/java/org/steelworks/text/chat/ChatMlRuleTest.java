@@ -15,7 +15,7 @@ class ChatMlRuleTest {
 
     @ParameterizedTest
     @CsvSource({"qwen 1.5 form,You tend a lighthouse.", "without system,"})
-    void shouldKnowChatMlInWhateverWords(String name, String system) throws IOException {
+    void shouldDetectEquivalentChatMlTemplates(String name, String system) throws IOException {
         assertThat(decide(template(name))).hasValue(new ChatTemplate(system));
     }
 
@@ -30,9 +30,9 @@ class ChatMlRuleTest {
                 "{% for message;{{ raise_exception('no') }}{% for message",
                 "assistant\\n;assistant\\n<think>"
             })
-    void shouldLeaveOthersToTheirTemplate(String found, String replaced) throws IOException {
+    void shouldRejectModifiedChatMlTemplates(String target, String replacement) throws IOException {
         String known = template("qwen 1.5 form").replace("\n", "\\n");
-        String other = known.replace(found, replaced);
+        String other = known.replace(target, replacement);
         assertThat(other).isNotEqualTo(known);
 
         assertThat(decide(other)).isEmpty();
@@ -41,7 +41,7 @@ class ChatMlRuleTest {
     /** Two of these templates differ from ChatML only in tool results or reasoning. */
     @ParameterizedTest
     @ValueSource(strings = {"square brackets", "white space", "with tools, many lines", "with thoughts"})
-    void shouldLeaveOtherFormatsToTheirTemplate(String name) throws IOException {
+    void shouldRejectOtherFormats(String name) throws IOException {
         assertThat(decide(template(name))).isEmpty();
     }
 

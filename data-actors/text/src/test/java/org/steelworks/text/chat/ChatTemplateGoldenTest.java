@@ -13,7 +13,7 @@ import org.steelworks.text.tokens.Tokenizer;
 class ChatTemplateGoldenTest {
 
     @Test
-    void shouldGiveTheIdsOfTheOriginalPrompt() throws IOException {
+    void shouldMatchSteelLlmPromptIds() throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(Goldens.path("tokenizer"))) {
             String prompt = ChatTemplate.STEEL.prompt(List.of(new ChatMessage("user", "Say this is a test")));
             assertThat(tokenizer.encode(prompt))

@@ -16,13 +16,13 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 class OwnTemplateTest {
-    private static final LocalDateTime THEN = LocalDateTime.of(2025, 3, 7, 14, 5);
+    private static final LocalDateTime FIXED_TIME = LocalDateTime.of(2025, 3, 7, 14, 5);
     private static final Map<String, String> TOKENS = Map.of("bos_token", "<s>", "eos_token", "</s>");
     private static final ChatMessage USER = new ChatMessage("user", "a");
 
     /** The texts come from Jinja2 3.1.6 with {@code trim_blocks} and {@code lstrip_blocks}. */
     @Test
-    void shouldWriteWhatJinjaWrites() throws IOException {
+    void shouldMatchJinjaOutput() throws IOException {
         JsonNode rows = new ObjectMapper().readTree(getClass().getResource("/chat/jinja2-3.1.6.json"));
         assertThat(rows).hasSize(24);
         for (JsonNode row : rows) {
@@ -31,19 +31,19 @@ class OwnTemplateTest {
                     .forEach(message -> conversation.add(new ChatMessage(
                             message.path("role").asText(),
                             message.path("content").asText())));
-            assertThat(OwnTemplate.of(row.path("template").asText(), TOKENS).write(conversation, true, THEN))
+            assertThat(OwnTemplate.of(row.path("template").asText(), TOKENS).write(conversation, true, FIXED_TIME))
                     .as(row.path("name").asText())
                     .hasToString(row.path("text").asText());
         }
     }
 
     @Test
-    void shouldTrustTheNamesOfKnownRolesAlone() {
+    void shouldTrustOnlyKnownRoleNames() {
         OwnTemplate template =
                 OwnTemplate.of("{% for m in messages %}<|{{ m.role }}|>{{ m.content }}{% endfor %}", TOKENS);
 
-        MarkedText known = template.write(List.of(USER), true, THEN);
-        MarkedText other = template.write(List.of(new ChatMessage("end", "a")), true, THEN);
+        MarkedText known = template.write(List.of(USER), true, FIXED_TIME);
+        MarkedText other = template.write(List.of(new ChatMessage("end", "a")), true, FIXED_TIME);
 
         assertThat(known.hasMessage(0, "<|user|>".length())).isFalse();
         assertThat(other.hasMessage(0, "<|end|>".length())).isTrue();
@@ -51,12 +51,12 @@ class OwnTemplateTest {
 
     @Test
     void shouldGiveMessagesWithTheirRoleFirst() {
-        assertThat(OwnTemplate.of("{{ messages[0] | tojson }}", TOKENS).write(List.of(USER), true, THEN))
+        assertThat(OwnTemplate.of("{{ messages[0] | tojson }}", TOKENS).write(List.of(USER), true, FIXED_TIME))
                 .hasToString("{\"role\": \"user\", \"content\": \"a\"}");
     }
 
     @Test
-    void shouldRefuseAtTheStartWhatItWouldComeToLater() {
+    void shouldRejectUnsupportedFeaturesAtLoadTime() {
         assertThatThrownBy(() -> OwnTemplate.of("{% if messages | length > 2 %}{{ joiner() }}{% endif %}", TOKENS))
                 .isInstanceOf(UnknownConstruct.class)
                 .hasMessageContaining("joiner()");
@@ -67,20 +67,20 @@ class OwnTemplateTest {
         OwnTemplate template = OwnTemplate.of(
                 "{% if messages[0].role == 'system' %}{{ raise_exception('No system messages') }}{% endif %}", TOKENS);
 
-        assertThatThrownBy(() -> template.write(List.of(new ChatMessage("system", "a")), true, THEN))
+        assertThatThrownBy(() -> template.write(List.of(new ChatMessage("system", "a")), true, FIXED_TIME))
                 .isInstanceOf(RefusedConversation.class)
                 .hasMessage("the model's chat template refuses this conversation: No system messages");
-        assertThatThrownBy(() -> template.write(List.of(), true, THEN))
+        assertThatThrownBy(() -> template.write(List.of(), true, FIXED_TIME))
                 .isInstanceOf(RefusedConversation.class)
                 .hasMessageContaining("in line 1 ");
     }
 
     @Test
-    void shouldKnowWhatStandsBehindAnAnswer() {
+    void shouldFindTheTextAfterAnAnswer() {
         assertThat(OwnTemplate.of("{% for m in messages %}[{{ m.content }}]{{ eos_token }}{% endfor %}!", TOKENS)
-                        .behindAnswer())
+                        .afterAnswer())
                 .isEqualTo("]</s>!");
-        assertThat(OwnTemplate.of("{{ raise_exception('Never') }}", TOKENS).behindAnswer())
+        assertThat(OwnTemplate.of("{{ raise_exception('Never') }}", TOKENS).afterAnswer())
                 .isEmpty();
     }
 }

@@ -12,25 +12,25 @@ class SpelledTokensTest {
     private final SpelledTokens tokens = new SpelledTokens(Set.of("<s>", "<s>>", "[end]"));
 
     @Test
-    void shouldLeaveATextWholeWhereNoMessageSpellsAToken() {
-        assertThat(cut("<s>", "+a <s", "[end]", "+b", "<s>>")).containsExactly(new Piece(false, "<s>a <s[end]b<s>>"));
-        assertThat(cut()).isEmpty();
+    void shouldNotSplitIfNoMessageContainsAToken() {
+        assertThat(split("<s>", "+a <s", "[end]", "+b", "<s>>")).containsExactly(new Piece(false, "<s>a <s[end]b<s>>"));
+        assertThat(split()).isEmpty();
     }
 
     @Test
-    void shouldTakeForLettersWhatStandsBetweenTwoTokens() {
-        assertThat(cut("<s>x<s>>u", "+a[end]b", "v[end]", "+c", "<s>"))
+    void shouldMarkSpanWithInjectedTokenAsLiteral() {
+        assertThat(split("<s>x<s>>u", "+a[end]b", "v[end]", "+c", "<s>"))
                 .containsExactly(
                         new Piece(false, "<s>x<s>>"), new Piece(true, "ua[end]bv"), new Piece(false, "[end]c<s>"));
-        assertThat(cut("+<s>", "[end]", "+<s>>"))
+        assertThat(split("+<s>", "[end]", "+<s>>"))
                 .containsExactly(new Piece(true, "<s>"), new Piece(false, "[end]"), new Piece(true, "<s>>"));
     }
 
     @Test
     void shouldFindNoTokenThatAMessageCompletes() {
-        assertThat(cut("<", "+s>", "a")).containsExactly(new Piece(true, "<s>a"));
-        assertThat(cut("+<s>", ">[end]")).containsExactly(new Piece(true, "<s>>"), new Piece(false, "[end]"));
-        assertThat(cut("+[en", "[end]")).containsExactly(new Piece(false, "[en[end]"));
+        assertThat(split("<", "+s>", "a")).containsExactly(new Piece(true, "<s>a"));
+        assertThat(split("+<s>", ">[end]")).containsExactly(new Piece(true, "<s>>"), new Piece(false, "[end]"));
+        assertThat(split("+[en", "[end]")).containsExactly(new Piece(false, "[en[end]"));
     }
 
     @Test
@@ -41,8 +41,8 @@ class SpelledTokensTest {
     }
 
     /** A leading + marks an argument as message text. */
-    private List<Piece> cut(String... texts) {
-        return tokens.cut(MarkedText.joined(List.of(texts).stream()
+    private List<Piece> split(String... texts) {
+        return tokens.split(MarkedText.joined(List.of(texts).stream()
                 .map(text -> text.startsWith("+") ? MarkedText.ofMessage(text.substring(1)) : MarkedText.of(text))
                 .toList()));
     }

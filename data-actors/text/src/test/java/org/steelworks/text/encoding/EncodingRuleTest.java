@@ -51,7 +51,7 @@ class EncodingRuleTest {
         "RUSSIAN,windows-1251,WINDOWS_1251",
         "RUSSIAN,KOI8-R,KOI8_R"
     })
-    void shouldKnowTheEncodingOfASentenceAndReadIt(String text, String charset, Encoding expected) throws IOException {
+    void shouldDetectAndDecodeASentence(String text, String charset, Encoding expected) throws IOException {
         byte[] bytes = text(text).getBytes(Charset.forName(charset));
 
         assertThat(EncodingRule.decide(bytes).encoding()).isEqualTo(expected);
@@ -64,7 +64,7 @@ class EncodingRuleTest {
     }
 
     @Test
-    void shouldKnowChineseAmongTheNamesOfJson() {
+    void shouldDetectChineseInsideJson() {
         String line = "{\"text\": \"" + SIMPLIFIED + "\", \"source\": \"diary\", \"length\": 41}\n";
 
         assertThat(EncodingRule.decide(line.repeat(5).getBytes(Charset.forName("GB18030")))
@@ -73,7 +73,7 @@ class EncodingRuleTest {
     }
 
     @Test
-    void shouldNotGuessWhatBytesAreThatAreNoText() {
+    void shouldDetectNoEncodingForBinaryData() {
         byte[] noise = new byte[5000];
         new Random(7).nextBytes(noise);
 
@@ -101,7 +101,7 @@ class EncodingRuleTest {
     }
 
     @Test
-    void shouldKnowUtf8ThatIsFollowedByDamage() {
+    void shouldDetectUtf8FollowedByCorruption() {
         byte[] text = SIMPLIFIED.repeat(5).getBytes(UTF_8);
         byte[] noise = new byte[5000];
         new Random(7).nextBytes(noise);
@@ -124,7 +124,7 @@ class EncodingRuleTest {
     }
 
     @Test
-    void shouldMarkWhatIsNoCharacterWhereItIs() throws IOException {
+    void shouldMarkUndecodableBytesInPlace() throws IOException {
         byte[] bytes = "一二三".getBytes(Charset.forName("GB18030"));
         bytes[3] = (byte) 0xFF;
 
@@ -137,7 +137,7 @@ class EncodingRuleTest {
 
     @ParameterizedTest
     @CsvSource({"gbk,GB18030", "GB2312,GB18030", "utf8,UTF_8", "latin1,WINDOWS_1252", "big5,BIG5", "sjis,SHIFT_JIS"})
-    void shouldKnowEncodingsByTheirUsualNames(String name, Encoding expected) {
+    void shouldResolveEncodingAliases(String name, Encoding expected) {
         assertThat(Encoding.of(name)).isEqualTo(expected);
         assertThatThrownBy(() -> Encoding.of("klingon")).hasMessageContaining("known are UTF-8, ");
     }

@@ -29,7 +29,7 @@ final class LabelModelTest {
 
     private static final int LOSS = 32;
     private static final int MODEL = 36;
-    private static final int LONGEST = 48;
+    private static final int MAX_CHAR_NGRAM = 48;
 
     @TempDir
     private Path folder;
@@ -55,23 +55,23 @@ final class LabelModelTest {
         List<FastTextCases.Case> cases = FastTextCases.of(name);
 
         assertThat(cases).hasSizeGreaterThan(60);
-        for (FastTextCases.Case given : cases) {
-            LabelModel.Prediction found = model.predict(given.text()).orElse(new LabelModel.Prediction(null, 0));
-            assertThat(found.label()).as("label of \"%s\"", given.text()).isEqualTo(given.label());
+        for (FastTextCases.Case testCase : cases) {
+            LabelModel.Prediction found = model.predict(testCase.text()).orElse(new LabelModel.Prediction(null, 0));
+            assertThat(found.label()).as("label of \"%s\"", testCase.text()).isEqualTo(testCase.label());
             assertThat((double) found.probability())
-                    .as("score of \"%s\"", given.text())
-                    .isCloseTo(given.score(), within(1e-6));
+                    .as("score of \"%s\"", testCase.text())
+                    .isCloseTo(testCase.score(), within(1e-6));
         }
     }
 
     @Test
-    void shouldFindNothingWhereNothingIsKnown() throws IOException {
+    void shouldPredictNothingWithoutKnownFeatures() throws IOException {
         assertThat(LabelModel.open(FastTextCases.file("one-line.bin"), MEMORY).predict(""))
                 .isEmpty();
     }
 
     @Test
-    void shouldNotSeeWhatIsBehindALineFeed() throws IOException {
+    void shouldIgnoreTextAfterALineFeed() throws IOException {
         LabelModel model = LabelModel.open(FastTextCases.file("parts.bin"), MEMORY);
 
         assertThat(model.predict("钢铁 eta\n桥梁 аеион")).isEqualTo(model.predict("钢铁 eta"));
@@ -79,15 +79,15 @@ final class LabelModelTest {
     }
 
     @Test
-    void shouldBeSafeForThreads() throws IOException {
+    void shouldBeThreadSafe() throws IOException {
         LabelModel model = LabelModel.open(FastTextCases.file("runs.bin"), MEMORY);
         List<FastTextCases.Case> cases = FastTextCases.of("runs.bin");
 
         IntStream.range(0, 20 * cases.size()).parallel().forEach(i -> {
-            FastTextCases.Case given = cases.get(i % cases.size());
-            assertThat(model.predict(given.text()).map(LabelModel.Prediction::label))
-                    .as(given.text())
-                    .hasValue(given.label());
+            FastTextCases.Case testCase = cases.get(i % cases.size());
+            assertThat(model.predict(testCase.text()).map(LabelModel.Prediction::label))
+                    .as(testCase.text())
+                    .hasValue(testCase.label());
         });
     }
 
@@ -103,16 +103,16 @@ final class LabelModelTest {
 
     @Test
     void shouldSayWhatIsWrongWithAFile() throws IOException {
-        byte[] sound = Files.readAllBytes(FastTextCases.file("parts.bin"));
+        byte[] valid = Files.readAllBytes(FastTextCases.file("parts.bin"));
 
         assertThatThrownBy(() -> open("text", "__label__en steel".getBytes(StandardCharsets.UTF_8)))
                 .isInstanceOf(InvalidFastTextModel.class)
                 .hasMessageStartingWith(folder.resolve("text") + ": it is not a fastText model");
         assertThatThrownBy(() -> open("empty", new byte[0])).hasMessageContaining("it is not a fastText model");
-        assertThatThrownBy(() -> open("new", with(sound, VERSION, 13))).hasMessageContaining("version 13");
-        assertThatThrownBy(() -> open("loss", with(sound, LOSS, 5))).hasMessageContaining("its loss has number 5");
-        assertThatThrownBy(() -> open("long", with(sound, LONGEST, 1000))).hasMessageContaining("1000 characters");
-        assertThatThrownBy(() -> open("kind", with(sound, MODEL, 2))).hasMessageContaining("word vectors");
+        assertThatThrownBy(() -> open("new", with(valid, VERSION, 13))).hasMessageContaining("version 13");
+        assertThatThrownBy(() -> open("loss", with(valid, LOSS, 5))).hasMessageContaining("its loss has number 5");
+        assertThatThrownBy(() -> open("long", with(valid, MAX_CHAR_NGRAM, 1000))).hasMessageContaining("1000 characters");
+        assertThatThrownBy(() -> open("kind", with(valid, MODEL, 2))).hasMessageContaining("word vectors");
         assertThatThrownBy(() -> LabelModel.open(FastTextCases.file("vectors.bin"), MEMORY))
                 .hasMessageContaining("it has no labels");
         assertThatThrownBy(() -> LabelModel.open(FastTextCases.file("parts.bin"), 1000))
@@ -121,12 +121,12 @@ final class LabelModelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"parts.bin", "parts-cut.ftz", "many-labels.ftz"})
-    void shouldRefuseACutFileAtAnyLength(String name) throws IOException {
-        byte[] sound = Files.readAllBytes(FastTextCases.file(name));
+    void shouldRejectTruncatedFiles(String name) throws IOException {
+        byte[] valid = Files.readAllBytes(FastTextCases.file(name));
         Random random = new Random(3);
         for (int round = 0; round < 200; round++) {
-            int length = round < 100 ? round : random.nextInt(sound.length);
-            assertThatThrownBy(() -> open("cut", Arrays.copyOf(sound, length)))
+            int length = round < 100 ? round : random.nextInt(valid.length);
+            assertThatThrownBy(() -> open("cut", Arrays.copyOf(valid, length)))
                     .as("%d bytes", length)
                     .isInstanceOf(InvalidFastTextModel.class);
         }
@@ -134,14 +134,14 @@ final class LabelModelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"parts.bin", "pairs.bin", "parts-uneven.ftz", "parts-cut.ftz", "many-labels-tree.ftz"})
-    void shouldRefuseDamagedBytesOrStayWithinThem(String name) throws IOException {
-        byte[] sound = Files.readAllBytes(FastTextCases.file(name));
+    void shouldRejectCorruptFilesOrStayInBounds(String name) throws IOException {
+        byte[] valid = Files.readAllBytes(FastTextCases.file(name));
         Random random = new Random(5);
         for (int round = 0; round < 400; round++) {
-            byte[] damaged = sound.clone();
-            int most = round % 2 == 0 ? Math.min(2000, damaged.length) : damaged.length;
+            byte[] damaged = valid.clone();
+            int maxOffset = round % 2 == 0 ? Math.min(2000, damaged.length) : damaged.length;
             for (int i = random.nextInt(4); i >= 0; i--) {
-                damaged[random.nextInt(most)] = (byte) random.nextInt();
+                damaged[random.nextInt(maxOffset)] = (byte) random.nextInt();
             }
             try {
                 open("damaged-" + round, damaged).predict("钢铁 eta </s");
@@ -157,8 +157,8 @@ final class LabelModelTest {
         return LabelModel.open(Files.write(folder.resolve(name), content), MEMORY);
     }
 
-    private static byte[] with(byte[] sound, int at, int value) {
-        byte[] changed = sound.clone();
+    private static byte[] with(byte[] valid, int at, int value) {
+        byte[] changed = valid.clone();
         ByteBuffer.wrap(changed).order(ByteOrder.LITTLE_ENDIAN).putInt(at, value);
         return changed;
     }

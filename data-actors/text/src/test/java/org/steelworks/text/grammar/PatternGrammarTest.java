@@ -25,13 +25,13 @@ class PatternGrammarTest {
 
     private final Random random = new Random(SEED);
 
-    private static Automaton automaton(String pattern, int least, int most) {
+    private static Automaton automaton(String pattern, int minLength, int maxLength) {
         return new Automaton(
                 new SchemaCompiler()
                         .compile(JSON.createObjectNode()
                                 .put("pattern", pattern)
-                                .put("minLength", least)
-                                .put("maxLength", most)),
+                                .put("minLength", minLength)
+                                .put("maxLength", maxLength)),
                 BYTES);
     }
 
@@ -79,17 +79,17 @@ class PatternGrammarTest {
         int tooLarge = 0;
         for (int i = 0; i < patterns; i++) {
             String pattern = pick("^", "^", "") + randomPattern(4, true) + pick("$", "$", "");
-            Pattern judge = Pattern.compile(pattern);
-            int least = random.nextInt(3);
-            int most = least + random.nextInt(3);
-            String label = pattern + " with " + least + " to " + most + " characters, seed " + SEED;
+            Pattern reference = Pattern.compile(pattern);
+            int minLength = random.nextInt(3);
+            int maxLength = minLength + random.nextInt(3);
+            String label = pattern + " with " + minLength + " to " + maxLength + " characters, seed " + SEED;
             List<String> expected = texts.stream()
-                    .filter(text -> text.length() >= least && text.length() <= most)
-                    .filter(judge.asPredicate())
+                    .filter(text -> text.length() >= minLength && text.length() <= maxLength)
+                    .filter(reference.asPredicate())
                     .toList();
             Automaton automaton;
             try {
-                automaton = automaton(pattern, least, most);
+                automaton = automaton(pattern, minLength, maxLength);
             } catch (RefusedSchema e) {
                 if (e.getMessage().contains("too large")) {
                     tooLarge++;
@@ -105,7 +105,7 @@ class PatternGrammarTest {
                             .toList())
                     .as(label)
                     .isEqualTo(expected);
-            assertThat(generate(automaton)).as(label).containsPattern(judge);
+            assertThat(generate(automaton)).as(label).containsPattern(reference);
         }
         // An unanchored pattern with counts can need exponentially many states. Such refusals must stay rare.
         assertThat(tooLarge).isLessThanOrEqualTo(patterns / 1000);
@@ -130,10 +130,10 @@ class PatternGrammarTest {
                 "(?i)\\A(?<name>ab)[^c]\\z ~ aBD",
                 "^\\p{Lt}(\\d(,|$))+$ ~ ǅ1,2",
             })
-    void shouldGenerateOnlyMatches(String pattern, String usual) throws IOException {
+    void shouldGenerateOnlyMatches(String pattern, String example) throws IOException {
         Automaton automaton = automaton(pattern, 0, 12);
 
-        assertThat(automaton.matches(TextNode.valueOf(usual).toString())).isTrue();
+        assertThat(automaton.matches(TextNode.valueOf(example).toString())).isTrue();
         for (int i = 0; i < 200; i++) {
             assertThat(generate(automaton))
                     .matches(pattern)

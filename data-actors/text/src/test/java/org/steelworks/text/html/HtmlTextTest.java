@@ -90,7 +90,7 @@ final class HtmlTextTest {
                 "<body>a<frameset>b\tab",
                 "x<script><!--<script></script>--></script>y\tx<!--<script></script>-->y",
             })
-    void shouldKeepWhatTheBodyHas(String html, String expected) {
+    void shouldKeepOnlyBodyText(String html, String expected) {
         assertThat(HtmlText.body(html)).isEqualTo(expected);
     }
 
@@ -136,7 +136,7 @@ final class HtmlTextTest {
                 "x<textarea>ac<\txac<",
                 "x<textarea>a</b>c<\tx",
             })
-    void shouldBreakOffAsTheEngineDoes(String html, String expected) {
+    void shouldHandleTruncatedInputLikeSelectolax(String html, String expected) {
         assertThat(HtmlText.body(html)).isEqualTo(expected);
     }
 
@@ -156,7 +156,7 @@ final class HtmlTextTest {
     }
 
     @Test
-    void shouldLoseNulsAsTheEngineDoes() {
+    void shouldDropNulsLikeSelectolax() {
         assertThat(HtmlText.body("a\0bcdef")).isEqualTo("abcdeff");
         assertThat(HtmlText.body("\0\0abc")).isEqualTo("abcbc");
         assertThat(HtmlText.body("abc\0")).isEqualTo("abc");
@@ -179,16 +179,16 @@ final class HtmlTextTest {
     }
 
     @Test
-    void shouldAgreeWithTheEngineOnRandomDocuments() throws IOException {
+    void shouldMatchSelectolaxOnRandomDocuments() throws IOException {
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(
                 HtmlTextTest.class.getResourceAsStream("/clean/html-cases.jsonl"), StandardCharsets.UTF_8))) {
             ObjectMapper json = new ObjectMapper();
             int cases = 0;
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                JsonNode given = json.readTree(line);
-                assertThat(HtmlText.body(given.get("html").asText()))
+                JsonNode testCase = json.readTree(line);
+                assertThat(HtmlText.body(testCase.get("html").asText()))
                         .as(line)
-                        .isEqualTo(given.get("text").asText());
+                        .isEqualTo(testCase.get("text").asText());
                 cases++;
             }
             assertThat(cases).isGreaterThan(1000);
@@ -282,8 +282,8 @@ final class HtmlTextTest {
                 "<div> | <h1></h2>",
                 "<div> | </body>",
             })
-    void shouldBeLinearInADeepTree(String down, String then) {
-        String html = "<b>" + down.repeat(MANY) + then.repeat(MANY);
+    void shouldBeLinearInADeepTree(String opening, String following) {
+        String html = "<b>" + opening.repeat(MANY) + following.repeat(MANY);
         assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body(html));
     }
 
@@ -296,7 +296,7 @@ final class HtmlTextTest {
     }
 
     @Test
-    void shouldBoundWhatUnclosedFormattingCosts() {
+    void shouldBoundTheCostOfUnclosedFormatting() {
         String fonts =
                 IntStream.range(0, MANY).mapToObj(i -> "<font size=" + i + ">").collect(Collectors.joining());
         String html = "<p>" + fonts + "<p>x".repeat(MANY);
@@ -306,7 +306,7 @@ final class HtmlTextTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void shouldGiveWithoutParsingWhatParsingGives(long seed) {
+    void shouldMatchTheFullParserOnTheFastPath(long seed) {
         String[] parts = {
             "<", "< ", "<|", "<1", "</", "</>", "<a>", "<!", "<?", ">", "&", "& ", "&&", "&a", "&#", "&1", "&amp;", " ",
             "\n", "\t", "\f", "\r", "\0", "\uFFFD", "\uD83D", "\uDE00", "😀", "x", "中", "\u00A0", "\u3000", "\""

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MergeSearchTest {
-    private static final long ENOUGH = 1 << 24;
+    private static final long MAX_BYTES = 1 << 24;
 
     private static List<String> lines(String file) throws IOException {
         try (InputStream in = MergeSearchTest.class.getResourceAsStream("/merges/" + file)) {
@@ -32,12 +32,12 @@ class MergeSearchTest {
         return texts;
     }
 
-    private static LearnedMerges learn(List<String> texts, int size, long leastCount) {
-        WordCounts words = new WordCounts(ENOUGH);
+    private static LearnedMerges learn(List<String> texts, int size, long minCount) {
+        WordCounts words = new WordCounts(MAX_BYTES);
         for (int i = 0; i < texts.size(); i++) {
             words.add(new WordCounts.Batch(WordCounts.level(i), List.of(texts.get(i))));
         }
-        return MergeSearch.run(words, size, leastCount, tokens -> {});
+        return MergeSearch.run(words, size, minCount, tokens -> {});
     }
 
     private static List<String> merges(LearnedMerges learned) {
@@ -66,13 +66,13 @@ class MergeSearchTest {
     }
 
     @Test
-    void shouldLeaveRarePairsAlone() {
+    void shouldNotMergeRarePairs() {
         // "ab" occurs three times, and "cd" twice.
         assertThat(merges(learn(List.of("ab ab\nab", "cd", "cd"), 1000, 3))).containsExactly("a b");
     }
 
     @Test
-    void shouldEndWhereNothingIsLeftToMerge() {
+    void shouldStopWhenNothingIsLeftToMerge() {
         LearnedMerges learned = learn(List.of("abc"), 1000, 0);
 
         assertThat(merges(learned)).containsExactly("a b", "ab c");

@@ -32,7 +32,7 @@ class WordCountsTest {
     }
 
     @Test
-    void shouldCountWordsAsTheSplitCutsThem() {
+    void shouldCountPreTokenizedWords() {
         WordCounts counts = new WordCounts(1 << 20);
         counts.add(new WordCounts.Batch(0, List.of("to be or not to be", "苹果，苹果 42")));
 
@@ -43,7 +43,7 @@ class WordCountsTest {
     }
 
     @Test
-    void shouldLeaveOutTheSameDocumentsWhateverTheThreads() throws InterruptedException {
+    void shouldSampleTheSameDocumentsInAnyThreadOrder() throws InterruptedException {
         List<WordCounts.Batch> batches = new ArrayList<>();
         for (int i = 0; i < 4000; i++) {
             int document = i;
@@ -87,15 +87,15 @@ class WordCountsTest {
     }
 
     @Test
-    void shouldCutRunsThatAreNoWords() {
+    void shouldSplitOverlongWords() {
         WordCounts counts = new WordCounts(1 << 20);
-        counts.add(new WordCounts.Batch(0, List.of("的".repeat(WordCounts.LONGEST_WORD))));
+        counts.add(new WordCounts.Batch(0, List.of("的".repeat(WordCounts.MAX_WORD_BYTES))));
 
         Map<String, Long> words = words(counts);
-        assertThat(words.keySet()).allMatch(word -> word.length() <= WordCounts.LONGEST_WORD / 3);
+        assertThat(words.keySet()).allMatch(word -> word.length() <= WordCounts.MAX_WORD_BYTES / 3);
         assertThat(words.entrySet().stream()
                         .mapToLong(word -> word.getKey().length() * word.getValue())
                         .sum())
-                .isEqualTo(WordCounts.LONGEST_WORD);
+                .isEqualTo(WordCounts.MAX_WORD_BYTES);
     }
 }

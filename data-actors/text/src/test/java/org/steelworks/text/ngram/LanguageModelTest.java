@@ -37,7 +37,7 @@ final class LanguageModelTest {
                 "trie-array.bin",
                 "trie-quantized-array.bin"
             })
-    void shouldScoreAsTheOriginal(String kind) throws IOException {
+    void shouldScoreLikeKenLm(String kind) throws IOException {
         for (String name : new String[] {"order4.", "order2."}) {
             LanguageModel model = LanguageModel.open(PerplexityCases.file(name + kind), MEMORY);
             JsonNode expected = PerplexityCases.of("scores", name + kind);
@@ -53,13 +53,13 @@ final class LanguageModelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"order4", "order2"})
-    void shouldFillTablesAsTheOriginal(String name) throws IOException {
-        ProbingTables own = ArpaLoader.load(PerplexityCases.file(name + ".arpa"), MEMORY);
+    void shouldFillTablesLikeKenLm(String name) throws IOException {
+        ProbingTables actual = ArpaLoader.load(PerplexityCases.file(name + ".arpa"), MEMORY);
         LargeBytes expected = LargeBytes.map(PerplexityCases.file(name + ".probing.bin"));
         long head = BinaryHeader.read(expected).end();
 
-        for (long at = 0; at < own.end(); at += 4) {
-            assertThat(own.bytes.getInt(at)).as("bytes from %d", at).isEqualTo(expected.getInt(head + at));
+        for (long at = 0; at < actual.end(); at += 4) {
+            assertThat(actual.bytes.getInt(at)).as("bytes from %d", at).isEqualTo(expected.getInt(head + at));
         }
     }
 
@@ -68,16 +68,16 @@ final class LanguageModelTest {
         byte[] content = new byte[77];
         new Random(3).nextBytes(content);
         Path file = Files.write(folder.resolve("bytes"), content);
-        LargeBytes one = LargeBytes.map(file);
-        LargeBytes many = LargeBytes.map(file, 3);
+        LargeBytes singleSegment = LargeBytes.map(file);
+        LargeBytes multiSegment = LargeBytes.map(file, 3);
         LargeBytes written = LargeBytes.allocate(80, 4);
 
         for (int at = 0; at + 8 <= content.length; at++) {
-            assertThat(many.getLong(at)).isEqualTo(one.getLong(at));
+            assertThat(multiSegment.getLong(at)).isEqualTo(singleSegment.getLong(at));
         }
         for (long at = 0; at + 8 <= 76; at += 12) {
-            written.putLong(at, one.getLong(at));
-            assertThat(written.getLong(at)).isEqualTo(one.getLong(at));
+            written.putLong(at, singleSegment.getLong(at));
+            assertThat(written.getLong(at)).isEqualTo(singleSegment.getLong(at));
         }
     }
 
@@ -98,7 +98,7 @@ final class LanguageModelTest {
                 "a </s> | a </s> -0.3 | line 14: one of the longest n-grams has a back-off weight",
                 "\\end\\ |  | the file ends here",
             })
-    void shouldRefuseABrokenArpaFileWithItsLine(String sound, String broken, String message) throws IOException {
+    void shouldRefuseABrokenArpaFileWithItsLine(String valid, String broken, String message) throws IOException {
         String arpa = "\\data\\\nngram 1=5\nngram 2=2\n\n\\1-grams:\n-99 <s> -0.5\n-2 </s>\n-1.5 a -0.25\n-2.5 b\n"
                 + "-3 <unk>\n\n\\2-grams:\n-1.5 <s> b\n-0.5 a </s>\n\n\\end\\\n";
         Path good = Files.writeString(folder.resolve("good.arpa"), arpa);
@@ -106,7 +106,7 @@ final class LanguageModelTest {
         Path file = Files.writeString(
                 folder.resolve("m.arpa"),
                 arpa.replaceFirst(
-                        java.util.regex.Pattern.quote(sound),
+                        java.util.regex.Pattern.quote(valid),
                         broken == null ? "" : java.util.regex.Matcher.quoteReplacement(broken)));
 
         assertThatThrownBy(() -> LanguageModel.open(file, MEMORY))
@@ -124,24 +124,24 @@ final class LanguageModelTest {
 
     @Test
     void shouldSayWhatIsWrongWithABinaryFile() throws IOException {
-        byte[] sound = Files.readAllBytes(PerplexityCases.file("order4.probing.bin"));
+        byte[] valid = Files.readAllBytes(PerplexityCases.file("order4.probing.bin"));
 
-        refuses(Arrays.copyOf(sound, sound.length / 2), "it is cut off");
-        byte[] older = sound.clone();
+        assertRejected(Arrays.copyOf(valid, valid.length / 2), "it is cut off");
+        byte[] older = valid.clone();
         older["mmap lm http://kheafield.com/code format version ".length()] = '4';
-        refuses(older, "another version");
+        assertRejected(older, "another version");
         byte[] unfinished = new byte[200];
         byte[] mark = "mmap lm http://kheafield.com/code incomplete\n".getBytes(StandardCharsets.US_ASCII);
         System.arraycopy(mark, 0, unfinished, 0, mark.length);
-        refuses(unfinished, "its build was interrupted");
-        byte[] kind = sound.clone();
+        assertRejected(unfinished, "its build was interrupted");
+        byte[] kind = valid.clone();
         kind[96] = 9;
-        refuses(kind, "is not known");
-        refuses(new byte[] {0x1F, (byte) 0x8B, 8, 0}, "unpack it");
-        refuses(new byte[0], "line 1");
+        assertRejected(kind, "is not known");
+        assertRejected(new byte[] {0x1F, (byte) 0x8B, 8, 0}, "unpack it");
+        assertRejected(new byte[0], "line 1");
     }
 
-    private void refuses(byte[] content, String message) throws IOException {
+    private void assertRejected(byte[] content, String message) throws IOException {
         Path file = Files.write(folder.resolve("model.bin"), content);
         assertThatThrownBy(() -> LanguageModel.open(file, MEMORY))
                 .isInstanceOf(InvalidLanguageModel.class)

@@ -21,28 +21,28 @@ final class SentencePiecesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"unigram", "unigram-bytes", "unigram-plain", "bpe", "bpe-suffix"})
-    void shouldGiveTheOriginalsPieces(String name) throws IOException {
+    void shouldMatchSentencePiece(String name) throws IOException {
         SentencePieces model = model(name);
         JsonNode cases = PerplexityCases.of("pieces", name);
 
         assertThat(cases.size()).isGreaterThan(100);
-        for (JsonNode given : cases) {
-            String text = given.get(0).asText();
+        for (JsonNode testCase : cases) {
+            String text = testCase.get(0).asText();
             assertThat(model.joined(text))
                     .as("pieces of \"%s\"", text)
-                    .isEqualTo(given.get(1).asText());
+                    .isEqualTo(testCase.get(1).asText());
         }
     }
 
     @Test
-    void shouldBeSafeForThreads() throws IOException {
+    void shouldBeThreadSafe() throws IOException {
         SentencePieces model = model("unigram");
         JsonNode cases = PerplexityCases.of("pieces", "unigram");
 
         IntStream.range(0, 20 * cases.size()).parallel().forEach(i -> {
-            JsonNode given = cases.get(i % cases.size());
-            assertThat(model.joined(given.get(0).asText()))
-                    .isEqualTo(given.get(1).asText());
+            JsonNode testCase = cases.get(i % cases.size());
+            assertThat(model.joined(testCase.get(0).asText()))
+                    .isEqualTo(testCase.get(1).asText());
         });
     }
 
@@ -57,7 +57,7 @@ final class SentencePiecesTest {
     }
 
     @Test
-    void shouldRefuseWhatIsNoModel() {
+    void shouldRejectInvalidModels() {
         assertThatThrownBy(() -> SentencePieces.of(new byte[0]))
                 .isInstanceOf(InvalidPieceModel.class)
                 .hasMessageContaining("it has no pieces");
@@ -70,11 +70,11 @@ final class SentencePiecesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"unigram", "bpe"})
-    void shouldRefuseDamagedBytesOrStayWithinThem(String name) throws IOException {
-        byte[] sound = Files.readAllBytes(PerplexityCases.file(name + ".model"));
+    void shouldRejectCorruptFilesOrStayInBounds(String name) throws IOException {
+        byte[] valid = Files.readAllBytes(PerplexityCases.file(name + ".model"));
         Random random = new Random(5);
         for (int round = 0; round < 300; round++) {
-            byte[] damaged = Arrays.copyOf(sound, sound.length - random.nextInt(2) * random.nextInt(sound.length));
+            byte[] damaged = Arrays.copyOf(valid, valid.length - random.nextInt(2) * random.nextInt(valid.length));
             for (int i = random.nextInt(4); i >= 0 && damaged.length > 0; i--) {
                 damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
             }

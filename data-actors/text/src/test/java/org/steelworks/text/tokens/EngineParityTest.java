@@ -50,7 +50,7 @@ class EngineParityTest {
     }
 
     @Test
-    void spaceInFront() throws IOException {
+    void prefixSpace() throws IOException {
         ObjectNode words = Definitions.tiny();
         ((ObjectNode) words.at("/pre_tokenizer/pretokenizers/1")).put("add_prefix_space", true);
         compare(words, List.of());
@@ -119,7 +119,7 @@ class EngineParityTest {
 
     /** Checks which characters count as word characters, and so prevent a single_word token from matching. */
     @Test
-    void eachCharacterBesideATokenThatStandsAlone() throws IOException {
+    void eachCharacterNextToASingleWordToken() throws IOException {
         ObjectNode definition = Definitions.tiny();
         definition.putNull("normalizer");
         ArrayNode added = definition.putArray("added_tokens");
@@ -148,16 +148,16 @@ class EngineParityTest {
     void decodingOfAnyIds() throws IOException {
         for (ObjectNode definition : List.of(Definitions.tiny(), Definitions.pythia(), Definitions.quickstart())) {
             Random random = new Random(SEED);
-            try (Tokenizer own = own(definition);
+            try (Tokenizer ours = openBuiltIn(definition);
                     LibraryEngine library = library(definition)) {
                 for (int i = 0; i < TEXTS; i++) {
                     int[] ids = new int[random.nextInt(30)];
                     for (int k = 0; k < ids.length; k++) {
                         // Most tokens that are partial characters have low IDs.
-                        ids[k] = random.nextInt(random.nextBoolean() ? 300 : own.largestId() + 10);
+                        ids[k] = random.nextInt(random.nextBoolean() ? 300 : ours.largestId() + 10);
                     }
                     boolean skip = random.nextBoolean();
-                    assertThat(own.decode(ids, skip)).isEqualTo(library.decode(ids, skip));
+                    assertThat(ours.decode(ids, skip)).isEqualTo(library.decode(ids, skip));
                 }
             }
         }
@@ -194,14 +194,14 @@ class EngineParityTest {
         return definition;
     }
 
-    private void compare(ObjectNode definition, List<String> own) throws IOException {
-        compare(definition, own, Integer.getInteger("steel.fuzz.texts", TEXTS));
+    private void compare(ObjectNode definition, List<String> extraSnippets) throws IOException {
+        compare(definition, extraSnippets, Integer.getInteger("steel.fuzz.texts", TEXTS));
     }
 
-    private void compare(ObjectNode definition, List<String> own, int count) throws IOException {
-        HostileTexts texts = new HostileTexts(SEED, own);
+    private void compare(ObjectNode definition, List<String> extraSnippets, int count) throws IOException {
+        HostileTexts texts = new HostileTexts(SEED, extraSnippets);
         List<String> batch = new ArrayList<>();
-        try (Tokenizer ours = own(definition);
+        try (Tokenizer ours = openBuiltIn(definition);
                 LibraryEngine library = library(definition)) {
             for (int i = 0; i < count; i++) {
                 String text = texts.next();
@@ -216,7 +216,7 @@ class EngineParityTest {
     }
 
     private void check(ObjectNode definition, List<String> texts) throws IOException {
-        try (Tokenizer ours = own(definition);
+        try (Tokenizer ours = openBuiltIn(definition);
                 LibraryEngine library = library(definition)) {
             for (String text : texts) {
                 check(ours, library, text);
@@ -237,7 +237,7 @@ class EngineParityTest {
         return escaped.toString();
     }
 
-    private Tokenizer own(ObjectNode definition) throws IOException {
+    private Tokenizer openBuiltIn(ObjectNode definition) throws IOException {
         Tokenizer tokenizer = Tokenizer.open(Definitions.write(definition, folder.resolve("own")));
         assertThat(tokenizer.engine()).contains("our encoder");
         return tokenizer;

@@ -17,23 +17,23 @@ class EngineRuleTest {
     private Path folder;
 
     @Test
-    void shouldKnowItsOwnKind() throws IOException {
+    void shouldSelectBuiltInEncoderForByteLevelBpe() throws IOException {
         for (WordSplit split : WordSplit.values()) {
-            EngineRule.ByteLevel known = known(Definitions.tiny(split), d -> {});
-            assertThat(known.steps().split()).isEqualTo(split);
-            assertThat(known.steps().composes()).isTrue();
-            assertThat(known.steps().prefixSpace()).isEqualTo(PrefixSpace.NOWHERE);
-            assertThat(known.added()).hasSize(3);
-            assertThat(known.reason()).contains("our encoder").contains(split.toString());
+            EngineRule.ByteLevel accepted = accepted(Definitions.tiny(split), d -> {});
+            assertThat(accepted.steps().split()).isEqualTo(split);
+            assertThat(accepted.steps().composes()).isTrue();
+            assertThat(accepted.steps().prefixSpace()).isEqualTo(PrefixSpace.NOWHERE);
+            assertThat(accepted.added()).hasSize(3);
+            assertThat(accepted.reason()).contains("our encoder").contains(split.toString());
         }
-        assertThat(known(Definitions.pythia(), d -> {}).steps().split()).isEqualTo(WordSplit.GPT2);
-        assertThat(known(Definitions.quickstart(), d -> {}).steps().split()).isEqualTo(WordSplit.QWEN2);
+        assertThat(accepted(Definitions.pythia(), d -> {}).steps().split()).isEqualTo(WordSplit.GPT2);
+        assertThat(accepted(Definitions.quickstart(), d -> {}).steps().split()).isEqualTo(WordSplit.QWEN2);
         assertThat(decide(TinyTokenizer.write(folder.resolve("files")))).isInstanceOf(EngineRule.ByteLevel.class);
     }
 
     @Test
-    void shouldKnowVariations() throws IOException {
-        EngineRule.ByteLevel plain = known(Definitions.tiny(), d -> {
+    void shouldSupportVariations() throws IOException {
+        EngineRule.ByteLevel plain = accepted(Definitions.tiny(), d -> {
             d.putNull("normalizer");
             Definitions.byteLevel(d.putObject("pre_tokenizer")).put("add_prefix_space", true);
             model(d).put("ignore_merges", true).put("dropout", 0.0).put("end_of_word_suffix", "");
@@ -52,7 +52,7 @@ class EngineRuleTest {
         assertThat(plain.steps().prefixSpace()).isEqualTo(PrefixSpace.BEFORE_TEXT);
         assertThat(plain.steps().wholeWords()).isTrue();
         EngineRule.ByteLevel words =
-                known(Definitions.tiny(), d -> ((ObjectNode) d.at("/pre_tokenizer/pretokenizers/1"))
+                accepted(Definitions.tiny(), d -> ((ObjectNode) d.at("/pre_tokenizer/pretokenizers/1"))
                         .put("add_prefix_space", true));
         assertThat(words.steps().prefixSpace()).isEqualTo(PrefixSpace.BEFORE_WORD);
     }
@@ -114,7 +114,7 @@ class EngineRuleTest {
         return (ObjectNode) definition.at("/added_tokens/0");
     }
 
-    private EngineRule.ByteLevel known(ObjectNode definition, Consumer<ObjectNode> change) throws IOException {
+    private EngineRule.ByteLevel accepted(ObjectNode definition, Consumer<ObjectNode> change) throws IOException {
         change.accept(definition);
         EngineRule.Decision decision = decide(Definitions.write(definition, folder.resolve("known")));
         assertThat(decision).as(decision.reason()).isInstanceOf(EngineRule.ByteLevel.class);

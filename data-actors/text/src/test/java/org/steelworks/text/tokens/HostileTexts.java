@@ -115,12 +115,12 @@ public final class HostileTexts {
             "ı");
 
     private final Random random;
-    private final List<String> own;
+    private final List<String> extraSnippets;
 
-    /** @param own additional snippets to mix into the texts */
-    public HostileTexts(long seed, List<String> own) {
+    /** @param extraSnippets additional snippets to mix into the texts */
+    public HostileTexts(long seed, List<String> extraSnippets) {
         random = new Random(seed);
-        this.own = own;
+        this.extraSnippets = extraSnippets;
     }
 
     /** The next text, of up to some hundred characters. */
@@ -135,7 +135,7 @@ public final class HostileTexts {
 
     private void append(StringBuilder text) {
         switch (random.nextInt(12)) {
-            case 0 -> text.append(own.isEmpty() ? "" : own.get(random.nextInt(own.size())));
+            case 0 -> text.append(extraSnippets.isEmpty() ? "" : extraSnippets.get(random.nextInt(extraSnippets.size())));
             case 1 -> text.append(" ".repeat(1 + random.nextInt(30)));
             case 2 -> text.appendCodePoint(anyCodePoint(Character.MAX_CODE_POINT));
             case 3 -> text.appendCodePoint(anyCodePoint(0x3FFF));
@@ -147,11 +147,11 @@ public final class HostileTexts {
         }
     }
 
-    private void repeat(StringBuilder text, Runnable one) {
+    private void repeat(StringBuilder text, Runnable appendOne) {
         int length = text.length();
         int times = 1 + random.nextInt(20);
         for (int i = 0; i < times && text.length() < length + 80; i++) {
-            one.run();
+            appendOne.run();
         }
     }
 

@@ -22,29 +22,29 @@ class PromptIdsTest {
     Path folder;
 
     @Test
-    void shouldAddABosTokenToPromptsAloneAndOnlyOnce() throws IOException {
+    void shouldAddBosOnlyToPromptsAndOnlyOnce() throws IOException {
         JsonNode golden = JSON.readTree(getClass().getResource("/prompt-ids.json"));
         assertThat(golden.get("cases")).isNotEmpty();
-        for (JsonNode one : golden.get("cases")) {
+        for (JsonNode testCase : golden.get("cases")) {
             ObjectNode definition =
-                    golden.get("definitions").get(one.get("kind").asText()).deepCopy();
+                    golden.get("definitions").get(testCase.get("kind").asText()).deepCopy();
             Files.writeString(
                     folder.resolve("tokenizer.json"),
-                    definition.set("post_processor", one.get("post_processor")).toString());
+                    definition.set("post_processor", testCase.get("post_processor")).toString());
             Files.writeString(
-                    folder.resolve("tokenizer_config.json"), one.get("config").toString());
+                    folder.resolve("tokenizer_config.json"), testCase.get("config").toString());
             try (Tokenizer tokenizer = Tokenizer.open(folder)) {
-                for (JsonNode expected : one.get("texts")) {
+                for (JsonNode expected : testCase.get("texts")) {
                     String text = expected.get("text").asText();
-                    String what = one.get("kind") + " " + one.get("config") + " " + text;
+                    String description = testCase.get("kind") + " " + testCase.get("config") + " " + text;
                     int[] ids = JSON.treeToValue(expected.get("ids"), int[].class);
 
-                    assertThat(tokenizer.encode(text)).as(what).isEqualTo(ids);
+                    assertThat(tokenizer.encode(text)).as(description).isEqualTo(ids);
                     assertThat(tokenizer.encodePrompt(text))
-                            .as(what)
+                            .as(description)
                             .isEqualTo(JSON.treeToValue(expected.get("prompt"), int[].class));
                     assertThat(tokenizer.decode(ids, false))
-                            .as(what)
+                            .as(description)
                             .isEqualTo(expected.get("decoded").asText());
                 }
                 assertThat(tokenizer.encodePrompt("<s>the")).containsOnlyOnce(1).startsWith(1);

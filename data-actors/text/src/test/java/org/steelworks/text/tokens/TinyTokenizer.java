@@ -25,10 +25,10 @@ public final class TinyTokenizer {
 
     static ObjectNode vocabulary() {
         ObjectNode vocab = JSON.createObjectNode();
-        int beyond = 256;
+        int nextSubstitute = 256;
         for (int b = 0; b < 256; b++) {
-            boolean shown = (b >= '!' && b <= '~') || (b >= 0xA1 && b <= 0xAC) || b >= 0xAE;
-            vocab.put(Character.toString(shown ? b : beyond++), b);
+            boolean printable = (b >= '!' && b <= '~') || (b >= 0xA1 && b <= 0xAC) || b >= 0xAE;
+            vocab.put(Character.toString(printable ? b : nextSubstitute++), b);
         }
         return vocab.put("he", HE).put("ll", LL).put("hell", HELL);
     }

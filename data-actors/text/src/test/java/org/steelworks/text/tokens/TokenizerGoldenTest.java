@@ -33,19 +33,19 @@ class TokenizerGoldenTest {
 
     @Test
     void shouldBuildTheSameTokenizerFromVocabularyAndMerges(@TempDir Path folder) throws IOException {
-        ObjectNode whole = (ObjectNode) Goldens.json("tokenizer/tokenizer.json");
+        ObjectNode definition = (ObjectNode) Goldens.json("tokenizer/tokenizer.json");
         Goldens.JSON.writeValue(
-                folder.resolve("vocab.json").toFile(), whole.path("model").path("vocab"));
+                folder.resolve("vocab.json").toFile(), definition.path("model").path("vocab"));
         StringBuilder merges = new StringBuilder();
-        for (JsonNode merge : (ArrayNode) whole.path("model").path("merges")) {
+        for (JsonNode merge : (ArrayNode) definition.path("model").path("merges")) {
             merges.append(merge.textValue()).append('\n');
         }
         Files.writeString(folder.resolve("merges.txt"), merges);
         Files.copy(Goldens.path("tokenizer/tokenizer_config.json"), folder.resolve("tokenizer_config.json"));
         try (Tokenizer built = Tokenizer.open(folder);
-                Tokenizer given = Tokenizer.open(Goldens.path("tokenizer"))) {
+                Tokenizer reference = Tokenizer.open(Goldens.path("tokenizer"))) {
             checkAll(built);
-            assertThat(built.digest()).isEqualTo(given.digest());
+            assertThat(built.digest()).isEqualTo(reference.digest());
         }
     }
 

@@ -38,7 +38,7 @@ class TokenizerTest {
     }
 
     @Test
-    void shouldKnowItsSpecialTokensAndSize() throws IOException {
+    void shouldReportSpecialTokensAndSize() throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(TinyTokenizer.write(folder))) {
             assertThat(tokenizer.special().eos()).hasValue(TinyTokenizer.EOS);
             assertThat(tokenizer.special().pad()).hasValue(TinyTokenizer.PAD);
@@ -63,7 +63,7 @@ class TokenizerTest {
     }
 
     @Test
-    void shouldHaveOneDigestForOneContent() throws IOException {
+    void shouldGiveEqualDigestsForEqualContent() throws IOException {
         Path here = TinyTokenizer.write(folder.resolve("here"));
         Path there = TinyTokenizer.write(folder.resolve("there"));
         Path other = TinyTokenizer.write(folder.resolve("other"));
@@ -80,7 +80,7 @@ class TokenizerTest {
      * {@code ignore_merges}.
      */
     @Test
-    void shouldKnowATokenizerThatWasSavedAgain() throws IOException {
+    void shouldRecognizeAResavedTokenizer() throws IOException {
         ObjectNode saved = Definitions.tiny();
         ObjectNode newer = saved.deepCopy();
         ((ObjectNode) newer.path("decoder")).put("use_regex", true);
@@ -118,15 +118,15 @@ class TokenizerTest {
         ((ObjectNode) special.path("added_tokens").path(2)).put("special", false);
         ObjectNode normalizer = Definitions.tiny();
         normalizer.putNull("normalizer");
-        ObjectNode whole = Definitions.tiny();
-        whole.withObject("/model").put("ignore_merges", true);
+        ObjectNode ignoreMerges = Definitions.tiny();
+        ignoreMerges.withObject("/model").put("ignore_merges", true);
         ObjectNode prefix = Definitions.tiny();
         ((ObjectNode) prefix.at("/pre_tokenizer/pretokenizers/1")).put("add_prefix_space", true);
         int number = 0;
-        for (ObjectNode other : List.of(merges, special, normalizer, whole, prefix)) {
-            Path place = Definitions.write(other, folder.resolve("other-" + number++));
-            try (Tokenizer tokenizer = Tokenizer.open(place)) {
-                assertThat(tokenizer.hasDigest(digest)).as(place.toString()).isFalse();
+        for (ObjectNode other : List.of(merges, special, normalizer, ignoreMerges, prefix)) {
+            Path path = Definitions.write(other, folder.resolve("other-" + number++));
+            try (Tokenizer tokenizer = Tokenizer.open(path)) {
+                assertThat(tokenizer.hasDigest(digest)).as(path.toString()).isFalse();
             }
         }
     }
@@ -138,9 +138,9 @@ class TokenizerTest {
     }
 
     @Test
-    void shouldTakeSpecialTokensForLettersWhereAsked() throws IOException {
-        for (Path place : List.of(TinyTokenizer.write(folder.resolve("ours")), lowerCasing())) {
-            try (Tokenizer tokenizer = Tokenizer.open(place)) {
+    void shouldEncodeSpecialTokensAsTextOnRequest() throws IOException {
+        for (Path path : List.of(TinyTokenizer.write(folder.resolve("ours")), lowerCasing())) {
+            try (Tokenizer tokenizer = Tokenizer.open(path)) {
                 assertThat(tokenizer.encodeLiterally("hello<|im_end|>"))
                         .as(tokenizer.engine())
                         .containsExactly(TinyTokenizer.HELL, 'o', '<', '|', 'i', 'm', '_', 'e', 'n', 'd', '|', '>');
@@ -151,19 +151,19 @@ class TokenizerTest {
 
     @Test
     void shouldFindTheChatTemplateWhereTransformersDoes() throws IOException {
-        Path place = TinyTokenizer.write(folder);
-        try (Tokenizer tokenizer = Tokenizer.open(place)) {
+        Path path = TinyTokenizer.write(folder);
+        try (Tokenizer tokenizer = Tokenizer.open(path)) {
             assertThat(tokenizer.chatTemplate()).isEmpty();
-            Files.writeString(place.resolve("chat_template.json"), "{\"chat_template\": \"e\"}");
+            Files.writeString(path.resolve("chat_template.json"), "{\"chat_template\": \"e\"}");
             Files.writeString(
-                    place.resolve("special_tokens_map.json"), "{\"bos_token\": \"<s>\", \"eos_token\": \"no\"}");
+                    path.resolve("special_tokens_map.json"), "{\"bos_token\": \"<s>\", \"eos_token\": \"no\"}");
             assertThat(tokenizer.chatTemplate())
                     .hasValue(new ChatTemplateText(
-                            place + "/chat_template.json, key chat_template",
+                            path + "/chat_template.json, key chat_template",
                             "e",
                             Map.of("bos_token", "<s>", "eos_token", "<|im_end|>", "pad_token", "<|endoftext|>")));
-            Files.delete(place.resolve("special_tokens_map.json"));
-            Path config = place.resolve("tokenizer_config.json");
+            Files.delete(path.resolve("special_tokens_map.json"));
+            Path config = path.resolve("tokenizer_config.json");
             ObjectNode settings = (ObjectNode) Goldens.JSON.readTree(config.toFile());
             settings.put("chat_template", "a");
             Goldens.JSON.writeValue(config.toFile(), settings);
@@ -172,14 +172,14 @@ class TokenizerTest {
                             config + ", key chat_template",
                             "a",
                             Map.of("eos_token", "<|im_end|>", "pad_token", "<|endoftext|>")));
-            ArrayNode several = settings.putArray("chat_template");
-            several.addObject().put("name", "tool_use").put("template", "b");
+            ArrayNode templates = settings.putArray("chat_template");
+            templates.addObject().put("name", "tool_use").put("template", "b");
             Goldens.JSON.writeValue(config.toFile(), settings);
             assertThatThrownBy(tokenizer::chatTemplate).hasMessageContaining("key chat_template is neither a string");
-            several.addObject().put("name", "default").put("template", "c");
+            templates.addObject().put("name", "default").put("template", "c");
             Goldens.JSON.writeValue(config.toFile(), settings);
             assertThat(tokenizer.chatTemplate().orElseThrow().text()).isEqualTo("c");
-            Files.writeString(place.resolve("chat_template.jinja"), "d");
+            Files.writeString(path.resolve("chat_template.jinja"), "d");
             assertThat(tokenizer.chatTemplate().orElseThrow().where()).endsWith("/chat_template.jinja");
             assertThat(tokenizer.chatTemplate().orElseThrow().text()).isEqualTo("d");
         }
@@ -220,16 +220,16 @@ class TokenizerTest {
             }
             // A leak would cost over 400 MiB in every round of 200 encodings of 40,000 tokens. The JVM's heap and
             // compiler may grow by 150 MiB in a single round.
-            long mostKiB = 150 * 1024;
+            long maxKiB = 150 * 1024;
             long grownKiB = Long.MAX_VALUE;
-            for (int round = 0; round < 3 && grownKiB >= mostKiB; round++) {
+            for (int round = 0; round < 3 && grownKiB >= maxKiB; round++) {
                 long before = residentKiB();
                 for (int i = 0; i < 200; i++) {
                     tokenizer.encode(text);
                 }
                 grownKiB = residentKiB() - before;
             }
-            assertThat(grownKiB).isLessThan(mostKiB);
+            assertThat(grownKiB).isLessThan(maxKiB);
         }
     }
 
@@ -272,9 +272,9 @@ class TokenizerTest {
         Path unnamed = TinyTokenizer.write(folder.resolve("unnamed"));
         Files.writeString(unnamed.resolve("tokenizer_config.json"), "{}");
         assertThatThrownBy(() -> Tokenizer.open(unnamed)).hasMessageContaining("tokenizer_class is ''");
-        Path foreign = Files.createDirectories(folder.resolve("foreign"));
-        Files.writeString(foreign.resolve("tokenizer.json"), "{\"model\":{\"type\":\"None\",\"vocab\":{\"a\":0}}}");
-        assertThatThrownBy(() -> Tokenizer.open(foreign))
+        Path unsupported = Files.createDirectories(folder.resolve("foreign"));
+        Files.writeString(unsupported.resolve("tokenizer.json"), "{\"model\":{\"type\":\"None\",\"vocab\":{\"a\":0}}}");
+        assertThatThrownBy(() -> Tokenizer.open(unsupported))
                 .isInstanceOf(InvalidTokenizer.class)
                 .hasMessageContaining("refuses its definition");
     }

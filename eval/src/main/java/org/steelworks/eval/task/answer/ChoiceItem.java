@@ -25,22 +25,22 @@ public record ChoiceItem(String source, String question, List<String> options, i
     }
 
     /** Whether the right answer is known. */
-    public boolean answered() {
+    public boolean hasAnswer() {
         return answer != UNKNOWN;
     }
 
     /** The correct letter, or empty if it is unknown. */
     public String letter() {
-        return answered() ? LETTERS.get(answer) : "";
+        return hasAnswer() ? LETTERS.get(answer) : "";
     }
 
     /** Returns a copy without the first {@code codePoints} characters of the question. */
-    public ChoiceItem without(int codePoints) {
+    public ChoiceItem dropQuestionPrefix(int codePoints) {
         return new ChoiceItem(source, question.substring(question.offsetByCodePoints(0, codePoints)), options, answer);
     }
 
     /** Returns a copy with each option truncated to its first {@code codePoints} characters. */
-    public ChoiceItem withOptionsOf(int codePoints) {
+    public ChoiceItem truncateOptions(int codePoints) {
         List<String> shorter = options.stream()
                 .map(option -> length(option) <= codePoints
                         ? option
@@ -50,7 +50,7 @@ public record ChoiceItem(String source, String question, List<String> options, i
     }
 
     /** The length of the longest option in code points. */
-    public int longestOption() {
+    public int maxOptionLength() {
         return options.stream().mapToInt(ChoiceItem::length).max().orElse(0);
     }
 

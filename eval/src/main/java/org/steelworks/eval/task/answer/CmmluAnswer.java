@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /** Extracts the chosen letter from a Chinese response to a CMMLU question. */
 public final class CmmluAnswer {
-    private static final LetterRules SAID = new LetterRules()
+    private static final LetterRules EXPLICIT_RULES = new LetterRules()
             .add("答案是X", "答案(?:选项)?[是为]：? ?([A-D])")
             .add("答案是选项X", "答案[是为]选项 ?([A-D])")
             .add("故选X", "故?选择?：? ?([A-D])")
@@ -36,12 +36,12 @@ public final class CmmluAnswer {
         if (!response.isEmpty() && response.charAt(0) >= 'A' && response.charAt(0) <= 'D') {
             return new Found(response.substring(0, 1), "begins with X");
         }
-        return SAID.find(response)
+        return EXPLICIT_RULES.find(response)
                 .or(() -> lastBefore(CHOSEN, response, "X…当选"))
                 .or(() -> lastBefore(RIGHT, response, "X…正确"))
                 .or(() -> IS.find(response))
-                .or(() -> only(response))
-                .orElseGet(() -> drawn(item));
+                .or(() -> onlyLetter(response))
+                .orElseGet(() -> randomLetter(item));
     }
 
     /** Returns the last letter before the keyword that ends the leftmost match. */
@@ -55,7 +55,7 @@ public final class CmmluAnswer {
         return found;
     }
 
-    private static Optional<Found> only(String response) {
+    private static Optional<Found> onlyLetter(String response) {
         Matcher matcher = LETTER.matcher(response);
         if (!matcher.find()) {
             return Optional.empty();
@@ -64,7 +64,7 @@ public final class CmmluAnswer {
         return matcher.find() ? Optional.empty() : Optional.of(new Found(letter, "only letter"));
     }
 
-    private static Found drawn(ChoiceItem item) {
+    private static Found randomLetter(ChoiceItem item) {
         int letter = new SplittableRandom(item.question().hashCode()).nextInt(ChoiceItem.LETTERS.size());
         return new Found(ChoiceItem.LETTERS.get(letter), Similarity.NONE);
     }

@@ -19,13 +19,13 @@ public final class CodeAnswer {
      * @param function the name of the requested function
      */
     public static Found of(String response, String function) {
-        String wanted = "def[" + PythonSource.SPACE + "]+" + Pattern.quote(function) + NAME_AND_ARGUMENTS;
+        String signature = "def[" + PythonSource.SPACE + "]+" + Pattern.quote(function) + NAME_AND_ARGUMENTS;
         Matcher fenced =
-                pattern("```(?:[Pp]ython\\n)?.*?" + wanted + "(.*?)\\n```").matcher(response);
+                pattern("```(?:[Pp]ython\\n)?.*?" + signature + "(.*?)\\n```").matcher(response);
         if (fenced.find()) {
             return new Found(fenced.group(1), "function in a code block");
         }
-        Matcher named = pattern(wanted + BODY).matcher(response);
+        Matcher named = pattern(signature + BODY).matcher(response);
         if (named.find()) {
             return new Found(named.group(1), "function");
         }

@@ -19,10 +19,10 @@ public final class FinalAnswer {
     /**
      * Prepends the opening tag if it was part of the prompt, so that the output can be parsed on its own.
      *
-     * @param startsInside whether the prompt has opened the reasoning block
+     * @param startsInReasoning whether the prompt has opened the reasoning block
      */
-    public static String withOpeningTag(String output, boolean startsInside) {
-        return startsInside && !output.stripLeading().startsWith(Reasoning.OPEN)
+    public static String withOpeningTag(String output, boolean startsInReasoning) {
+        return startsInReasoning && !output.stripLeading().startsWith(Reasoning.OPEN)
                 ? Reasoning.OPEN + "\n" + output
                 : output;
     }

@@ -14,6 +14,6 @@ public record Found(String answer, String rule) {
 
     /** Whether the answer was chosen only by its similarity to the response. */
     public boolean guessed() {
-        return rule.equals(Similarity.LIKEST);
+        return rule.equals(Similarity.MOST_SIMILAR);
     }
 }

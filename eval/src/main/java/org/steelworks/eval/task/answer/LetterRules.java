@@ -33,8 +33,8 @@ final class LetterRules {
         return Optional.empty();
     }
 
-    /** Returns a lazy pattern for up to {@code most} characters other than A to D. */
-    static String gap(int most) {
-        return "[^A-D]{0," + most + "}?";
+    /** Returns a lazy pattern for up to {@code maxLength} characters other than A to D. */
+    static String gap(int maxLength) {
+        return "[^A-D]{0," + maxLength + "}?";
     }
 }

@@ -27,7 +27,7 @@ public final class MmluAnswer {
         String text = OptionTexts.toLetters(
                 response,
                 item.options(),
-                option -> OptionTexts.withoutEnd(option, '.'),
+                option -> OptionTexts.stripTrailing(option, '.'),
                 Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE);
         Optional<Found> letter = RULES.find(text);
         return letter.orElseGet(() -> Similarity.closest(text, item));

@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
 public final class NumberAnswer {
     private static final double TOLERANCE = 1e-4;
 
-    private static final String WHOLE = "(?:0|[1-9]\\p{Nd}{0,2}(?:,\\p{Nd}{3})*|\\p{Nd}*)?";
+    private static final String INTEGER_PART = "(?:0|[1-9]\\p{Nd}{0,2}(?:,\\p{Nd}{3})*|\\p{Nd}*)?";
     private static final Pattern NUMBER =
-            Pattern.compile("[+-]?(?=\\.?[0-9])" + WHOLE + "(?:\\.\\p{Nd}*)?(?=\\P{Nd}|$)", Pattern.UNIX_LINES);
+            Pattern.compile("[+-]?(?=\\.?[0-9])" + INTEGER_PART + "(?:\\.\\p{Nd}*)?(?=\\P{Nd}|$)", Pattern.UNIX_LINES);
     /** A valid Python number literal. Integers must not have leading zeros. */
     private static final Pattern LITERAL = Pattern.compile("-?(?:0+|[1-9][0-9]*|[0-9]*\\.[0-9]*)");
 
@@ -28,9 +28,9 @@ public final class NumberAnswer {
 
     /** Whether the last numbers of two texts are equal. False if either text has no number. */
     public static boolean same(String text, String reference) {
-        OptionalDouble one = value(text);
-        OptionalDouble other = value(reference);
-        return one.isPresent() && other.isPresent() && Math.abs(one.getAsDouble() - other.getAsDouble()) <= TOLERANCE;
+        OptionalDouble actual = value(text);
+        OptionalDouble expected = value(reference);
+        return actual.isPresent() && expected.isPresent() && Math.abs(actual.getAsDouble() - expected.getAsDouble()) <= TOLERANCE;
     }
 
     private static OptionalDouble value(String text) {

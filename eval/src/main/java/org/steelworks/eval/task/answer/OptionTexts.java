@@ -14,10 +14,10 @@ final class OptionTexts {
     /**
      * Replaces option texts with their letters. Longer options go first, because one option may contain another.
      *
-     * @param core selects the part of an option's text to match
+     * @param normalize selects the part of an option's text to match
      * @param flags {@link Pattern} flags
      */
-    static String toLetters(String answer, List<String> options, Function<String, String> core, int flags) {
+    static String toLetters(String answer, List<String> options, Function<String, String> normalize, int flags) {
         String text = answer;
         List<Integer> order = IntStream.range(0, options.size())
                 .boxed()
@@ -25,9 +25,9 @@ final class OptionTexts {
                         i -> -options.get(i).codePointCount(0, options.get(i).length())))
                 .toList();
         for (int option : order) {
-            String said = core.apply(options.get(option));
-            if (!said.isEmpty()) {
-                text = Pattern.compile(Pattern.quote(said), flags)
+            String optionText = normalize.apply(options.get(option));
+            if (!optionText.isEmpty()) {
+                text = Pattern.compile(Pattern.quote(optionText), flags)
                         .matcher(text)
                         .replaceAll(Matcher.quoteReplacement(ChoiceItem.LETTERS.get(option)));
             }
@@ -36,7 +36,7 @@ final class OptionTexts {
     }
 
     /** Removes all trailing occurrences of a character. */
-    static String withoutEnd(String text, char end) {
+    static String stripTrailing(String text, char end) {
         int length = text.length();
         while (length > 0 && text.charAt(length - 1) == end) {
             length--;

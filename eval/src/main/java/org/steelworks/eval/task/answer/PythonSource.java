@@ -15,7 +15,7 @@ public final class PythonSource {
     private PythonSource() {}
 
     /** Prefixes each non-blank line. */
-    static String indent(String text, String with) {
-        return LINE_WITH_TEXT.matcher(text).replaceAll(with);
+    static String indent(String text, String prefix) {
+        return LINE_WITH_TEXT.matcher(text).replaceAll(prefix);
     }
 }

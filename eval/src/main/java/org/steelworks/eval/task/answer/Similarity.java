@@ -7,7 +7,7 @@ final class Similarity {
     /** The rule name for a response without a recognizable answer. */
     static final String NONE = "no answer found";
     /** The rule name for an option chosen by similarity. */
-    static final String LIKEST = "most similar option";
+    static final String MOST_SIMILAR = "most similar option";
 
     private Similarity() {}
 
@@ -15,14 +15,14 @@ final class Similarity {
     static Found closest(String answer, ChoiceItem item) {
         List<String> options = item.options();
         int best = 0;
-        double most = 0;
+        double bestScore = 0;
         for (int option = 0; option < options.size(); option++) {
-            double alike = TextRatio.weighted(answer, options.get(option));
-            if (alike > most) {
-                most = alike;
+            double score = TextRatio.weighted(answer, options.get(option));
+            if (score > bestScore) {
+                bestScore = score;
                 best = option;
             }
         }
-        return new Found(ChoiceItem.LETTERS.get(best), most > 0 ? LIKEST : NONE);
+        return new Found(ChoiceItem.LETTERS.get(best), bestScore > 0 ? MOST_SIMILAR : NONE);
     }
 }

@@ -11,35 +11,35 @@ import java.util.TreeSet;
  * based on the insertion and deletion distance.
  */
 final class TextRatio {
-    private static final double WORDS = 0.95;
+    private static final double TOKEN_WEIGHT = 0.95;
     /** The length ratio from which partial matching is used. */
-    private static final double MUCH_LONGER = 1.5;
+    private static final double PARTIAL_LENGTH_RATIO = 1.5;
 
-    private static final double FAR_LONGER = 8;
-    private static final double PART = 0.9;
-    private static final double SMALL_PART = 0.6;
+    private static final double LARGE_LENGTH_RATIO = 8;
+    private static final double PARTIAL_WEIGHT = 0.9;
+    private static final double SMALL_PARTIAL_WEIGHT = 0.6;
 
     private TextRatio() {}
 
-    static double weighted(String one, String other) {
-        int[] a = letters(one);
-        int[] b = letters(other);
+    static double weighted(String first, String second) {
+        int[] a = normalize(first);
+        int[] b = normalize(second);
         if (a.length == 0 || b.length == 0) {
             return 0;
         }
-        double longer = (double) Math.max(a.length, b.length) / Math.min(a.length, b.length);
-        double whole = ratio(a, b);
-        if (longer < MUCH_LONGER) {
-            return Math.max(whole, Math.max(ratio(sorted(a), sorted(b)), words(a, b)) * WORDS);
+        double lengthRatio = (double) Math.max(a.length, b.length) / Math.min(a.length, b.length);
+        double fullRatio = ratio(a, b);
+        if (lengthRatio < PARTIAL_LENGTH_RATIO) {
+            return Math.max(fullRatio, Math.max(ratio(sorted(a), sorted(b)), tokenSetRatio(a, b)) * TOKEN_WEIGHT);
         }
-        double part = longer <= FAR_LONGER ? PART : SMALL_PART;
-        double ofWords = Math.max(part(sorted(a), sorted(b)), partOfWords(a, b));
+        double partialWeight = lengthRatio <= LARGE_LENGTH_RATIO ? PARTIAL_WEIGHT : SMALL_PARTIAL_WEIGHT;
+        double tokenRatio = Math.max(partialRatio(sorted(a), sorted(b)), partialTokenSetRatio(a, b));
         // multiply in the same order as thefuzz and RapidFuzz, because the last bit can decide a tie between options
-        return Math.max(Math.max(whole, part(a, b) * part), ofWords * WORDS * part);
+        return Math.max(Math.max(fullRatio, partialRatio(a, b) * partialWeight), tokenRatio * TOKEN_WEIGHT * partialWeight);
     }
 
     /** Lowercases the text, replaces everything except letters and digits with spaces, and trims it. */
-    private static int[] letters(String text) {
+    private static int[] normalize(String text) {
         int[] points = text.toLowerCase(Locale.ROOT)
                 .codePoints()
                 .map(c -> Character.isLetterOrDigit(c) ? c : ' ')
@@ -55,8 +55,8 @@ final class TextRatio {
         return joined(split(text).stream().sorted().toList());
     }
 
-    private static int[] joined(Iterable<String> words) {
-        return String.join(" ", words).codePoints().toArray();
+    private static int[] joined(Iterable<String> tokens) {
+        return String.join(" ", tokens).codePoints().toArray();
     }
 
     private static double ratio(int[] a, int[] b) {
@@ -64,7 +64,7 @@ final class TextRatio {
         return length == 0 ? 100 : (1 - (double) distance(a, b) / length) * 100;
     }
 
-    private static double share(int distance, int length) {
+    private static double similarity(int distance, int length) {
         return length == 0 ? 100 : 100 - 100.0 * distance / length;
     }
 
@@ -72,18 +72,18 @@ final class TextRatio {
     private static int distance(int[] a, int[] b) {
         int[] common = new int[b.length + 1];
         for (int x : a) {
-            int before = 0;
+            int diagonal = 0;
             for (int j = 0; j < b.length; j++) {
-                int here = common[j + 1];
-                common[j + 1] = x == b[j] ? before + 1 : Math.max(here, common[j]);
-                before = here;
+                int above = common[j + 1];
+                common[j + 1] = x == b[j] ? diagonal + 1 : Math.max(above, common[j]);
+                diagonal = above;
             }
         }
         return a.length + b.length - 2 * common[b.length];
     }
 
     /** The best ratio between the shorter text and any window of the longer one. */
-    private static double part(int[] a, int[] b) {
+    private static double partialRatio(int[] a, int[] b) {
         int[] shorter = a.length <= b.length ? a : b;
         int[] longer = a.length <= b.length ? b : a;
         double best = 0;
@@ -96,7 +96,7 @@ final class TextRatio {
     }
 
     /** The token set ratio, which ignores word order and repetition. */
-    private static double words(int[] a, int[] b) {
+    private static double tokenSetRatio(int[] a, int[] b) {
         Set<String> common = new TreeSet<>(split(a));
         Set<String> onlyA = new TreeSet<>(common);
         Set<String> onlyB = new TreeSet<>(split(b));
@@ -112,19 +112,19 @@ final class TextRatio {
         int blank = shared > 0 ? 1 : 0;
         int lengthA = shared + blank + restA.length;
         int lengthB = shared + blank + restB.length;
-        double best = share(distance(restA, restB), lengthA + lengthB);
+        double best = similarity(distance(restA, restB), lengthA + lengthB);
         if (shared > 0) {
-            best = Math.max(best, share(blank + restA.length, shared + lengthA));
-            best = Math.max(best, share(blank + restB.length, shared + lengthB));
+            best = Math.max(best, similarity(blank + restA.length, shared + lengthA));
+            best = Math.max(best, similarity(blank + restB.length, shared + lengthB));
         }
         return best;
     }
 
-    private static double partOfWords(int[] a, int[] b) {
+    private static double partialTokenSetRatio(int[] a, int[] b) {
         Set<String> onlyA = new TreeSet<>(split(a));
         Set<String> onlyB = new TreeSet<>(split(b));
         Set<String> common = new TreeSet<>(onlyA);
         common.retainAll(onlyB);
-        return common.isEmpty() ? part(joined(onlyA), joined(onlyB)) : 100;
+        return common.isEmpty() ? partialRatio(joined(onlyA), joined(onlyB)) : 100;
     }
 }

@@ -16,8 +16,8 @@ record ChosenLetter(Language language) implements RewardRule {
     }
 
     @Override
-    public Optional<String> fault(AnswerKey key) {
-        if (!ChoiceItem.LETTERS.contains(truth(key))) {
+    public Optional<String> validate(AnswerKey key) {
+        if (!ChoiceItem.LETTERS.contains(expected(key))) {
             return Optional.of("'" + key.answer() + "' is not one of the letters A, B, C and D");
         }
         int options = key.options().size();
@@ -35,7 +35,7 @@ record ChosenLetter(Language language) implements RewardRule {
         ChoiceItem item = new ChoiceItem("", "", options, ChoiceItem.UNKNOWN);
         Found found =
                 switch (language) {
-                    case CHINESE -> CevalAnswer.asItStands(text, item);
+                    case CHINESE -> CevalAnswer.ofRawText(text, item);
                     case ENGLISH -> MmluAnswer.of(text, item);
                 };
         return Optional.of(found).filter(Found::found);
@@ -43,10 +43,10 @@ record ChosenLetter(Language language) implements RewardRule {
 
     @Override
     public boolean isRight(Found found, AnswerKey key) {
-        return found.answer().equals(truth(key));
+        return found.answer().equals(expected(key));
     }
 
-    private static String truth(AnswerKey key) {
+    private static String expected(AnswerKey key) {
         return key.answer().strip();
     }
 }

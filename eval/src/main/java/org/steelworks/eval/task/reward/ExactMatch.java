@@ -27,21 +27,21 @@ public record ExactMatch() implements ExampleReward {
 
     @Override
     public String problem(ObjectNode row) {
-        JsonNode key = row.path("answer");
-        return key.isContainerNode()
-                        || (!key.isNull() && !FinalAnswer.of(key.asText()).isBlank())
+        JsonNode reference = row.path("answer");
+        return reference.isContainerNode()
+                        || (!reference.isNull() && !FinalAnswer.of(reference.asText()).isBlank())
                 ? ""
                 : "it has no answer to compare with; add a field answer, or remove the row";
     }
 
     @Override
     public double of(ObjectNode row, String answer) {
-        JsonNode key = row.path("answer");
-        if (!key.isContainerNode()) {
-            return PythonText.strip(FinalAnswer.of(key.asText())).equals(PythonText.strip(answer)) ? 1 : 0;
+        JsonNode reference = row.path("answer");
+        if (!reference.isContainerNode()) {
+            return PythonText.strip(FinalAnswer.of(reference.asText())).equals(PythonText.strip(answer)) ? 1 : 0;
         }
         try {
-            return key.equals(JSON.readTree(answer)) ? 1 : 0;
+            return reference.equals(JSON.readTree(answer)) ? 1 : 0;
         } catch (JsonProcessingException notJson) {
             return 0;
         }

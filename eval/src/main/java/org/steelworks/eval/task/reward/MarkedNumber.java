@@ -19,8 +19,8 @@ final class MarkedNumber implements RewardRule {
     private static final Pattern MARKED_KEY = Pattern.compile("#### (-?[0-9.,]+(?:[/:^eE][-+]?[0-9]+)?)");
 
     @Override
-    public Optional<String> fault(AnswerKey key) {
-        return NUMBER.matcher(written(key)).matches()
+    public Optional<String> validate(AnswerKey key) {
+        return NUMBER.matcher(keyNumber(key)).matches()
                 ? Optional.empty()
                 : Optional.of("'" + key.answer()
                         + "' is not a number: gsm8k needs a number such as 1,234.5, alone or after \"#### \"");
@@ -28,11 +28,11 @@ final class MarkedNumber implements RewardRule {
 
     @Override
     public Optional<String> canonical(AnswerKey key) {
-        String number = new BigDecimal(plain(written(key))).stripTrailingZeros().toPlainString();
-        return Optional.of(number).filter(shortest -> !shortest.equals(truth(key)));
+        String number = new BigDecimal(stripFormatting(keyNumber(key))).stripTrailingZeros().toPlainString();
+        return Optional.of(number).filter(shortest -> !shortest.equals(expected(key)));
     }
 
-    private static String written(AnswerKey key) {
+    private static String keyNumber(AnswerKey key) {
         Matcher marked = MARKED_KEY.matcher(key.answer());
         String number = marked.find()
                 ? marked.group(1).replaceFirst("[.,]$", "")
@@ -47,19 +47,19 @@ final class MarkedNumber implements RewardRule {
 
     @Override
     public boolean isRight(Found found, AnswerKey key) {
-        return found.answer().equals(truth(key));
+        return found.answer().equals(expected(key));
     }
 
     private static Optional<String> marked(String text) {
         Matcher matcher = MARKED.matcher(text);
-        return matcher.find() ? Optional.of(plain(matcher.group(1))) : Optional.empty();
+        return matcher.find() ? Optional.of(stripFormatting(matcher.group(1))) : Optional.empty();
     }
 
-    private static String truth(AnswerKey key) {
-        return marked(key.answer()).orElseGet(() -> plain(key.answer().strip()));
+    private static String expected(AnswerKey key) {
+        return marked(key.answer()).orElseGet(() -> stripFormatting(key.answer().strip()));
     }
 
-    private static String plain(String number) {
+    private static String stripFormatting(String number) {
         return number.replace(",", "").replace("$", "");
     }
 }

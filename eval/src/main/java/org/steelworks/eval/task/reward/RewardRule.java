@@ -6,7 +6,7 @@ import org.steelworks.eval.task.answer.Found;
 /** Extracts an answer from a text and compares it with the answer key. Implementations are pure. */
 public interface RewardRule {
     /** Returns why a key is invalid for this rule and what is expected, or empty if it is valid. */
-    Optional<String> fault(AnswerKey key);
+    Optional<String> validate(AnswerKey key);
 
     /** Returns the shortest spelling of a valid key, such as 7 for 7.0 and 007, or empty if the key already has it. */
     default Optional<String> canonical(AnswerKey key) {

@@ -23,29 +23,29 @@ class AnswerRulesTest {
 
     /** Compares with the answers that Steel-LLM extracts from randomly assembled synthetic responses. */
     @Test
-    void theOriginalFindsTheSame() throws IOException {
+    void shouldExtractTheSameAnswersAsSteelLlm() throws IOException {
         ObjectMapper json = new ObjectMapper();
         int cases = 0;
         try (InputStream in = getClass().getResourceAsStream("/answer/cases.jsonl")) {
             for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .toList()) {
-                JsonNode one = json.readTree(line);
-                assertThat(found(one)).as(line).isEqualTo(one.path("answer").asText());
+                JsonNode testCase = json.readTree(line);
+                assertThat(found(testCase)).as(line).isEqualTo(testCase.path("answer").asText());
                 cases++;
             }
         }
         assertThat(cases).isEqualTo(600);
     }
 
-    private static String found(JsonNode one) {
-        String response = one.path("response").asText();
+    private static String found(JsonNode testCase) {
+        String response = testCase.path("response").asText();
         List<String> options = new ArrayList<>();
-        one.path("options").forEach(option -> options.add(option.asText()));
-        ChoiceItem item = item(one.path("question").asText(), options.isEmpty() ? ANIMALS : options);
-        return switch (one.path("set").asText()) {
+        testCase.path("options").forEach(option -> options.add(option.asText()));
+        ChoiceItem item = item(testCase.path("question").asText(), options.isEmpty() ? ANIMALS : options);
+        return switch (testCase.path("set").asText()) {
             case "ceval" ->
-                CevalAnswer.of(response, item, one.path("reasoned").asBoolean()).answer();
+                CevalAnswer.of(response, item, testCase.path("reasoned").asBoolean()).answer();
             case "mmlu" -> MmluAnswer.of(response, item).answer();
             // the reference data has A wherever Steel-LLM picked a random letter
             case "cmmlu" -> {
@@ -54,8 +54,8 @@ class AnswerRulesTest {
             }
             default -> {
                 assertThat(NumberAnswer.last(response).orElse(null))
-                        .isEqualTo(one.path("number").textValue());
-                yield "" + NumberAnswer.same(response, one.path("reference").asText());
+                        .isEqualTo(testCase.path("number").textValue());
+                yield "" + NumberAnswer.same(response, testCase.path("reference").asText());
             }
         };
     }
@@ -97,7 +97,7 @@ class AnswerRulesTest {
     }
 
     @Test
-    void whatNamesNoLetterIsSaidToBeNoAnswerAndDrawnAlikeEachTime() {
+    void shouldReportNoAnswerAndPickADeterministicLetter() {
         ChoiceItem item = item("哪一层负责路由？", LAYERS);
 
         Found found = CmmluAnswer.of("我不知道", item);

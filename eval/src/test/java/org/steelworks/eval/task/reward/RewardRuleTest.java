@@ -17,23 +17,23 @@ class RewardRuleTest {
     private static final List<String> LAYERS = List.of("网络层", "会话层", "传输层", "物理层");
     private static final List<String> ANIMALS = List.of("cat", "dog.", "big dog", "fish");
 
-    private static String found(String rule, String text, List<String> options) {
+    private static String extracted(String rule, String text, List<String> options) {
         return RewardRule.named(rule)
                 .find(text, new AnswerKey("A", options))
                 .map(Found::answer)
                 .orElse("none");
     }
 
-    private static boolean isRight(String rule, String text, String key) {
+    private static boolean isCorrect(String rule, String text, String key) {
         RewardRule named = RewardRule.named(rule);
         AnswerKey answer = new AnswerKey(key, List.of());
         return named.find(text, answer)
-                .filter(found -> named.isRight(found, answer))
+                .filter(extracted -> named.isRight(extracted, answer))
                 .isPresent();
     }
 
     @Test
-    void shouldKnowTheRulesThatRecipesName() {
+    void shouldProvideEveryRuleThatRecipesAccept() {
         assertThat(ObjectiveSpec.Grpo.REWARDS)
                 .allSatisfy(name -> assertThat(RewardRule.named(name)).isNotNull());
         assertThatThrownBy(() -> RewardRule.named("math")).hasMessageContaining("gsm8k, choice_zh and choice_en");
@@ -57,8 +57,8 @@ class RewardRuleTest {
                 "#### 72 | 3 * 24 = 72 #### 72 | true",
                 "#### 1234 | $1,234 | true"
             })
-    void shouldTakeTheFirstNumberBehindTheMark(String text, String key, boolean right) {
-        assertThat(isRight("gsm8k", text, key)).isEqualTo(right);
+    void shouldTakeTheFirstNumberAfterTheMarker(String text, String key, boolean correct) {
+        assertThat(isCorrect("gsm8k", text, key)).isEqualTo(correct);
     }
 
     @ParameterizedTest
@@ -76,7 +76,7 @@ class RewardRuleTest {
                 "答案为 | none"
             })
     void shouldFindTheLetterOfAChineseAnswer(String text, String letter) {
-        assertThat(found("choice_zh", text, letter.equals("none") ? List.of() : LAYERS))
+        assertThat(extracted("choice_zh", text, letter.equals("none") ? List.of() : LAYERS))
                 .isEqualTo(letter);
     }
 
@@ -92,30 +92,30 @@ class RewardRuleTest {
                 "zzz | none"
             })
     void shouldFindTheLetterOfAnEnglishAnswer(String text, String letter) {
-        assertThat(found("choice_en", text, ANIMALS)).isEqualTo(letter);
+        assertThat(extracted("choice_en", text, ANIMALS)).isEqualTo(letter);
     }
 
     @Test
-    void shouldFindAnOptionOfThePromptWhereItSeesThat() {
-        assertThat(found("choice_zh", "哪一层？ A. 网络层 B. 会话层 C. 传输层 D. 物理层 我不知道", LAYERS))
+    void shouldPickTheFirstOptionIfTheTextRepeatsThePrompt() {
+        assertThat(extracted("choice_zh", "哪一层？ A. 网络层 B. 会话层 C. 传输层 D. 物理层 我不知道", LAYERS))
                 .isEqualTo("A");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"seventy", "", "7 or 8", "#### none", "1,5", "#### 3/4", "#### 9:30", "NaN"})
     void shouldRefuseAKeyThatIsNoNumber(String key) {
-        assertThat(RewardRule.named("gsm8k").fault(new AnswerKey(key, List.of())))
-                .hasValueSatisfying(why -> assertThat(why).contains("not a number"));
+        assertThat(RewardRule.named("gsm8k").validate(new AnswerKey(key, List.of())))
+                .hasValueSatisfying(reason -> assertThat(reason).contains("not a number"));
     }
 
     @Test
     void shouldRefuseAKeyThatIsNoLetterAndOptionsThatAreNotFour() {
         Stream.of("choice_zh", "choice_en").map(RewardRule::named).forEach(rule -> {
-            assertThat(rule.fault(new AnswerKey("E", List.of()))).isPresent();
-            assertThat(rule.fault(new AnswerKey("cat", ANIMALS))).isPresent();
-            assertThat(rule.fault(new AnswerKey("A", List.of("yes", "no")))).isPresent();
-            assertThat(rule.fault(new AnswerKey("B", ANIMALS))).isEmpty();
-            assertThat(rule.fault(new AnswerKey("B ", List.of()))).isEmpty();
+            assertThat(rule.validate(new AnswerKey("E", List.of()))).isPresent();
+            assertThat(rule.validate(new AnswerKey("cat", ANIMALS))).isPresent();
+            assertThat(rule.validate(new AnswerKey("A", List.of("yes", "no")))).isPresent();
+            assertThat(rule.validate(new AnswerKey("B", ANIMALS))).isEmpty();
+            assertThat(rule.validate(new AnswerKey("B ", List.of()))).isEmpty();
         });
     }
 }

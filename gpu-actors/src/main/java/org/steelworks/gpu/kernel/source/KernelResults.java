@@ -27,15 +27,15 @@ public final class KernelResults {
     /**
      * A named group of equivalent kernel sources.
      *
-     * @param with the kernels that a run must call to get this name
+     * @param requiredKernels the kernels that a run must call to get this name
      * @param lines a {@code kernel digest} line for each source in the group
      */
-    private record Known(String name, List<String> with, Set<String> lines) {}
+    private record Known(String name, List<String> requiredKernels, Set<String> lines) {}
 
-    private final List<Known> known;
+    private final List<Known> groups;
 
-    private KernelResults(List<Known> known) {
-        this.known = known;
+    private KernelResults(List<Known> groups) {
+        this.groups = groups;
     }
 
     /** Loads the table from the resource {@code kernel-results.txt}, which documents its own format. */
@@ -51,18 +51,18 @@ public final class KernelResults {
     }
 
     static KernelResults parse(String table) {
-        List<Known> known = new ArrayList<>();
+        List<Known> groups = new ArrayList<>();
         Set<String> current = new HashSet<>();
         for (String line : table.split("\n", -1)) {
             if (line.startsWith(RESULTS)) {
                 current = current.isEmpty() ? current : new HashSet<>();
                 List<String> words = List.of(line.strip().split(" ", -1));
-                known.add(new Known(words.get(1), words.stream().skip(3).toList(), current));
+                groups.add(new Known(words.get(1), words.stream().skip(3).toList(), current));
             } else if (!line.isBlank() && !line.startsWith("#")) {
                 current.add(line.strip());
             }
         }
-        return new KernelResults(known);
+        return new KernelResults(groups);
     }
 
     /**
@@ -74,8 +74,8 @@ public final class KernelResults {
     public String name(KernelSource source, Collection<String> kernels) {
         SortedMap<String, String> used = source.kernels(kernels);
         Set<String> lines = lines(used);
-        return known.stream()
-                .filter(results -> kernels.containsAll(results.with) && results.lines.containsAll(lines))
+        return groups.stream()
+                .filter(group -> kernels.containsAll(group.requiredKernels) && group.lines.containsAll(lines))
                 .map(Known::name)
                 .findFirst()
                 .orElseGet(() -> KernelSource.digest(used));

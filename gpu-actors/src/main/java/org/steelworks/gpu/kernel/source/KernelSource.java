@@ -47,8 +47,8 @@ public final class KernelSource {
         int number = 0;
         for (String line : text.split("\n", -1)) {
             number++;
-            boolean starts = line.isEmpty() || line.startsWith("def ") || line.startsWith("#") || line.startsWith("  ");
-            if (!starts || line.indexOf('\t') >= 0 || line.indexOf('\r') >= 0) {
+            boolean validStart = line.isEmpty() || line.startsWith("def ") || line.startsWith("#") || line.startsWith("  ");
+            if (!validStart || line.indexOf('\t') >= 0 || line.indexOf('\r') >= 0) {
                 throw new IllegalArgumentException("kernel file " + name + ", line " + number
                         + ": must be empty, a comment, a definition or indented by spaces: " + line);
             }
@@ -109,18 +109,18 @@ public final class KernelSource {
     }
 
     /** Returns the sources of the named kernels and their transitive callees. */
-    public SortedMap<String, String> kernels(Collection<String> named) {
+    public SortedMap<String, String> kernels(Collection<String> roots) {
         SortedMap<String, String> all = kernels();
         SortedMap<String, String> reached = new TreeMap<>();
-        Deque<String> open = new ArrayDeque<>(named);
-        while (!open.isEmpty()) {
-            String name = open.remove();
+        Deque<String> pending = new ArrayDeque<>(roots);
+        while (!pending.isEmpty()) {
+            String name = pending.remove();
             String text = all.get(name);
             if (text == null) {
                 throw new IllegalArgumentException("there is no kernel " + name);
             }
             if (reached.put(name, text) == null) {
-                CALL.matcher(text).results().map(call -> call.group(1)).forEach(open::add);
+                CALL.matcher(text).results().map(call -> call.group(1)).forEach(pending::add);
             }
         }
         return reached;

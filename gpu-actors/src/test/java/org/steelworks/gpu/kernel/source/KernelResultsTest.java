@@ -30,14 +30,14 @@ class KernelResultsTest {
         return KernelSource.of(Map.of("a.ts", String.join("\n", texts)));
     }
 
-    private static KernelResults known(KernelSource source) {
+    private static KernelResults tableOf(KernelSource source) {
         return KernelResults.parse(
                 "# about\n\nresults first\n" + String.join("\n", KernelResults.lines(source.kernels())));
     }
 
     @Test
-    void shouldNameWhatKnownTextsGiveByTheirResults() {
-        KernelResults results = known(source(F, G));
+    void shouldUseTheGroupNameForListedSources() {
+        KernelResults results = tableOf(source(F, G));
 
         assertThat(results.name(source(F, G), List.of("f"))).isEqualTo("first");
         assertThat(results.name(source("# said anew\n" + G, H, F), List.of("f")))
@@ -46,8 +46,8 @@ class KernelResultsTest {
     }
 
     @Test
-    void shouldNotKnowAChangedKernelNorOneThatCallsIt() {
-        KernelResults results = known(source(F, G, H));
+    void shouldUseADigestForAChangedKernelAndItsCallers() {
+        KernelResults results = tableOf(source(F, G, H));
         KernelSource changed = source(F, G.replace("return x", "return torch.mul(x, 1)"), H);
 
         String name = results.name(changed, List.of("f"));
@@ -62,7 +62,7 @@ class KernelResultsTest {
     }
 
     @Test
-    void shouldKnowATextThatWasAddedToTheTable() {
+    void shouldRecognizeASourceAddedToTheTable() {
         KernelSource other = source(F, G.replace("return x", "return torch.alias(x)"));
         KernelResults results = KernelResults.parse("results first\n"
                 + String.join("\n", KernelResults.lines(source(F, G).kernels()))
@@ -76,7 +76,7 @@ class KernelResultsTest {
      * Checks the table against the archived sources. SameResultsTest checks that other sources give the same results.
      */
     @Test
-    void shouldHaveTheTextsThatItsResultsAreNamedAfter() {
+    void shouldListTheSourceThatAGroupIsNamedAfter() {
         KernelResults results = KernelResults.ofResources();
         KernelSource first = KeptKernels.all().get(KeptKernels.FIRST);
         List<String> pretraining = List.of("attention_forward", "dense_forward", "mixture_forward", "head_chunk");
@@ -88,27 +88,27 @@ class KernelResultsTest {
     @ParameterizedTest
     @EnumSource(names = {"SFT", "DPO", "GRPO"})
     void shouldNameFineTuningKernelsAsStoredRunsDo(RunKind kind) {
-        KernelSource kept = KeptKernels.all().get(KeptKernels.FINE_TUNING);
-        KernelSource present = KernelLibrary.kernelSource();
+        KernelSource archived = KeptKernels.all().get(KeptKernels.FINE_TUNING);
+        KernelSource current = KernelLibrary.kernelSource();
         for (String variant : List.of("raw_raw", "softmoe_v1_raw", "raw_senet")) {
             List<String> kernels = TrainingKernels.of(
                     GoldenFiles.spec(variant),
                     RecipeReader.objective(kind, List.of()).withSampleLength(8),
                     Arithmetic.V1);
 
-            assertThat(KernelResults.ofResources().name(present, kernels))
+            assertThat(KernelResults.ofResources().name(current, kernels))
                     .as(
                             "lines of the present text:%n%s",
-                            String.join("\n", KernelResults.lines(present.kernels(kernels))))
-                    .isEqualTo(KernelSource.digest(kept.kernels(kernels)));
+                            String.join("\n", KernelResults.lines(current.kernels(kernels))))
+                    .isEqualTo(KernelSource.digest(archived.kernels(kernels)));
         }
     }
 
     @ParameterizedTest
     @EnumSource(names = {"PRETRAIN", "SFT", "DPO", "GRPO"})
     void shouldNameLoraKernelsAsStoredRunsDo(RunKind kind) {
-        KernelSource kept = KeptKernels.all().get(KeptKernels.LORA);
-        KernelSource present = KernelLibrary.kernelSource();
+        KernelSource archived = KeptKernels.all().get(KeptKernels.LORA);
+        KernelSource current = KernelLibrary.kernelSource();
         ObjectiveSpec objective = kind == RunKind.PRETRAIN
                 ? null
                 : RecipeReader.objective(kind, List.of()).withSampleLength(8);
@@ -117,17 +117,17 @@ class KernelResultsTest {
             ModelSpec model = base.withLora(LoraSpec.onAll(base, 2, 2));
             List<String> kernels = TrainingKernels.of(model, objective, Arithmetic.V2.forRun(model, objective));
 
-            assertThat(KernelResults.ofResources().name(present, kernels))
+            assertThat(KernelResults.ofResources().name(current, kernels))
                     .as(
                             "lines of the present text:%n%s",
-                            String.join("\n", KernelResults.lines(present.kernels(kernels))))
-                    .isEqualTo(KernelSource.digest(kept.kernels(kernels)));
+                            String.join("\n", KernelResults.lines(current.kernels(kernels))))
+                    .isEqualTo(KernelSource.digest(archived.kernels(kernels)));
         }
     }
 
     /** The expected name was written by the first build that computed logits only for target tokens. */
     @Test
-    void shouldKeepTheNameOfSftRunsThatSkipUnlearntTokens() {
+    void shouldKeepTheNameOfSftRunsThatSkipMaskedTokens() {
         ModelSpec llama = TestModels.small()
                 .family("llama")
                 .feedForward(FeedForwardSpec.swiGlu(24))

@@ -41,7 +41,7 @@ class KernelSourceTest {
     }
 
     @Test
-    void aStrayLineIsNamed() {
+    void shouldReportAnInvalidLine() {
         assertThatThrownBy(() -> KernelSource.of(Map.of("a.ts", ONE + "import torch\n")))
                 .hasMessageContaining("kernel file a.ts, line 4");
         assertThatThrownBy(() -> KernelSource.of(Map.of())).hasMessageContaining("no kernel files");

@@ -59,7 +59,7 @@ public final class CudaInstaller {
     public void install(List<PackageIndex> indexes, Progress progress) throws IOException {
         Path root = installation.root();
         try {
-            BlobLock lock = BlobLock.tryTake(Path.of(installation.libraries() + ".lock"))
+            BlobLock lock = BlobLock.tryAcquire(Path.of(installation.libraries() + ".lock"))
                     .orElseThrow(() -> new HubException(
                             HubException.Kind.FAILED,
                             "another process is installing into " + root,

@@ -40,13 +40,13 @@ public final class IndexSettings {
      * @param etc the system configuration folder
      */
     public static List<PackageIndex> read(HubSettings settings, Path etc) throws IOException {
-        IndexSettings found = new IndexSettings(settings.environment());
-        found.readVariables(found.preferred, "UV_INDEX", "UV_EXTRA_INDEX_URL");
-        found.readVariables(found.main, "PIP_INDEX_URL", "UV_DEFAULT_INDEX", "UV_INDEX_URL");
-        found.readVariables(found.extra, "PIP_EXTRA_INDEX_URL");
-        found.readPip(etc);
-        found.readUv(etc);
-        return found.indexes(settings.firstPause());
+        IndexSettings indexSettings = new IndexSettings(settings.environment());
+        indexSettings.readVariables(indexSettings.preferred, "UV_INDEX", "UV_EXTRA_INDEX_URL");
+        indexSettings.readVariables(indexSettings.main, "PIP_INDEX_URL", "UV_DEFAULT_INDEX", "UV_INDEX_URL");
+        indexSettings.readVariables(indexSettings.extra, "PIP_EXTRA_INDEX_URL");
+        indexSettings.readPip(etc);
+        indexSettings.readUv(etc);
+        return indexSettings.indexes(settings.firstPause());
     }
 
     private List<PackageIndex> indexes(Duration firstPause) throws IOException {
@@ -87,14 +87,14 @@ public final class IndexSettings {
         return variables.path("HOME").orElseGet(() -> Path.of(System.getProperty("user.home")));
     }
 
-    private Path userSettings() {
+    private Path userConfigFolder() {
         return variables.path("XDG_CONFIG_HOME").orElseGet(() -> home().resolve(".config"));
     }
 
     /** Later files override earlier ones. */
     private void readPip(Path etc) throws IOException {
-        Optional<Path> named = variables.path("PIP_CONFIG_FILE").filter(Files::exists);
-        if (named.equals(Optional.of(Path.of("/dev/null")))) {
+        Optional<Path> configFile = variables.path("PIP_CONFIG_FILE").filter(Files::exists);
+        if (configFile.equals(Optional.of(Path.of("/dev/null")))) {
             return;
         }
         List<Path> files = new ArrayList<>();
@@ -103,12 +103,12 @@ public final class IndexSettings {
             files.add(Path.of(folder, "pip/pip.conf"));
         }
         files.add(etc.resolve("pip.conf"));
-        if (named.isEmpty()) {
+        if (configFile.isEmpty()) {
             files.add(home().resolve(".pip/pip.conf"));
-            files.add(userSettings().resolve("pip/pip.conf"));
+            files.add(userConfigFolder().resolve("pip/pip.conf"));
         }
         variables.path("VIRTUAL_ENV", "CONDA_PREFIX").ifPresent(folder -> files.add(folder.resolve("pip.conf")));
-        named.ifPresent(files::add);
+        configFile.ifPresent(files::add);
         for (Path file : files) {
             readIni(text(file));
         }
@@ -164,7 +164,7 @@ public final class IndexSettings {
         for (Path file : variables
                 .path("UV_CONFIG_FILE")
                 .map(List::of)
-                .orElseGet(() -> List.of(userSettings().resolve("uv/uv.toml"), etc.resolve("uv/uv.toml")))) {
+                .orElseGet(() -> List.of(userConfigFolder().resolve("uv/uv.toml"), etc.resolve("uv/uv.toml")))) {
             JsonNode settings;
             try {
                 settings = new TomlMapper().readTree(text(file));

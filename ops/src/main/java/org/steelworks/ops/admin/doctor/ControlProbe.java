@@ -30,20 +30,20 @@ final class ControlProbe {
     private static final String PROTOCOL = "TLSv1.3";
 
     /** Matches Java's message for a TLS alert with which the peer rejects a certificate or its authority. */
-    private static final String REFUSED = "Received fatal alert: .*(certificate|unknown_ca).*";
+    private static final String CERTIFICATE_REJECTED = "Received fatal alert: .*(certificate|unknown_ca).*";
 
     private final SSLContext keys;
-    private final Duration patience;
-    private final Duration refusal;
+    private final Duration timeout;
+    private final Duration rejectionTimeout;
 
     /**
-     * @param patience the connect timeout, which also applies separately to the TLS handshake
-     * @param refusal how long to wait for the control node to reject this machine's certificate
+     * @param timeout the connect timeout, which also applies separately to the TLS handshake
+     * @param rejectionTimeout how long to wait for the control node to reject this machine's certificate
      */
-    ControlProbe(SSLContext keys, Duration patience, Duration refusal) {
-        this.keys = keys;
-        this.patience = patience;
-        this.refusal = refusal;
+    ControlProbe(SSLContext sslContext, Duration timeout, Duration rejectionTimeout) {
+        this.keys = sslContext;
+        this.timeout = timeout;
+        this.rejectionTimeout = rejectionTimeout;
     }
 
     ControlTry reach(String host, int port) {
@@ -55,10 +55,10 @@ final class ControlProbe {
         }
         String from = from(address);
         try (Socket socket = new ReadingOn()) {
-            socket.connect(address, (int) patience.toMillis());
-            return secured(socket, new ControlTry(from, host, port, Reach.LET_IN, ""));
+            socket.connect(address, (int) timeout.toMillis());
+            return handshake(socket, new ControlTry(from, host, port, Reach.LET_IN, ""));
         } catch (SocketTimeoutException e) {
-            return new ControlTry(from, host, port, Reach.SILENT, "waited " + patience.toSeconds() + " s");
+            return new ControlTry(from, host, port, Reach.SILENT, "waited " + timeout.toSeconds() + " s");
         } catch (ConnectException e) {
             boolean refused = String.valueOf(e.getMessage()).contains("refused");
             return new ControlTry(from, host, port, refused ? Reach.NOTHING_LISTENS : Reach.NO_WAY, e.getMessage());
@@ -89,30 +89,30 @@ final class ControlProbe {
 
     /** Returns the local address of the route to {@code to}. Sends no packet. */
     private static String from(InetSocketAddress to) {
-        try (DatagramChannel way = DatagramChannel.open()) {
-            way.connect(to);
-            return ((InetSocketAddress) way.getLocalAddress()).getAddress().getHostAddress();
+        try (DatagramChannel channel = DatagramChannel.open()) {
+            channel.connect(to);
+            return ((InetSocketAddress) channel.getLocalAddress()).getAddress().getHostAddress();
         } catch (IOException e) {
             return "this machine";
         }
     }
 
-    private ControlTry secured(Socket socket, ControlTry reached) {
-        try (SSLSocket secured =
-                (SSLSocket) keys.getSocketFactory().createSocket(socket, reached.host(), reached.port(), true)) {
-            SSLParameters parameters = secured.getSSLParameters();
+    private ControlTry handshake(Socket socket, ControlTry success) {
+        try (SSLSocket tlsSocket =
+                (SSLSocket) keys.getSocketFactory().createSocket(socket, success.host(), success.port(), true)) {
+            SSLParameters parameters = tlsSocket.getSSLParameters();
             parameters.setProtocols(new String[] {PROTOCOL});
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
-            secured.setSSLParameters(parameters);
-            secured.setSoTimeout((int) patience.toMillis());
+            tlsSocket.setSSLParameters(parameters);
+            tlsSocket.setSoTimeout((int) timeout.toMillis());
             try {
-                secured.startHandshake();
+                tlsSocket.startHandshake();
             } catch (IOException e) {
-                return with(reached, why(e), text(e));
+                return withOutcome(success, classifyFailure(e), text(e));
             }
-            return letIn(secured, reached);
+            return awaitAcceptance(tlsSocket, success);
         } catch (IOException e) {
-            return with(reached, Reach.NO_TLS, text(e));
+            return withOutcome(success, Reach.NO_TLS, text(e));
         }
     }
 
@@ -120,25 +120,25 @@ final class ControlProbe {
      * Waits for a possible rejection. The server checks the client certificate after the client's handshake has
      * finished, and sends nothing if it accepts the certificate.
      */
-    private ControlTry letIn(SSLSocket secured, ControlTry reached) throws IOException {
-        secured.setSoTimeout((int) refusal.toMillis());
+    private ControlTry awaitAcceptance(SSLSocket tlsSocket, ControlTry success) throws IOException {
+        tlsSocket.setSoTimeout((int) rejectionTimeout.toMillis());
         try {
-            return secured.getInputStream().read() < 0
-                    ? with(reached, Reach.NOT_LET_IN, "it closed the connection")
-                    : reached;
+            return tlsSocket.getInputStream().read() < 0
+                    ? withOutcome(success, Reach.NOT_LET_IN, "it closed the connection")
+                    : success;
         } catch (SocketTimeoutException e) {
-            return reached;
+            return success;
         } catch (IOException e) {
-            return with(reached, Reach.NOT_LET_IN, text(e));
+            return withOutcome(success, Reach.NOT_LET_IN, text(e));
         }
     }
 
-    private static ControlTry with(ControlTry tried, Reach reach, String detail) {
-        return new ControlTry(tried.from(), tried.host(), tried.port(), reach, detail);
+    private static ControlTry withOutcome(ControlTry result, Reach reach, String detail) {
+        return new ControlTry(result.from(), result.host(), result.port(), reach, detail);
     }
 
-    private static Reach why(IOException failure) {
-        if (text(failure).matches(REFUSED)) {
+    private static Reach classifyFailure(IOException failure) {
+        if (text(failure).matches(CERTIFICATE_REJECTED)) {
             return Reach.NOT_LET_IN;
         }
         Reach reach = Reach.NO_TLS;

@@ -34,9 +34,9 @@ import org.steelworks.ops.platform.version.ProductVersion;
 /** The checks of {@code steel doctor --gpu}, on the first GPU that the process sees. */
 public final class GpuCheck {
     /** The micro-batch of Steel-LLM's pretraining. */
-    private static final int ROWS = 8;
+    private static final int MICRO_BATCH = 8;
 
-    private static final int LENGTH = 2048;
+    private static final int SEQUENCE_LENGTH = 2048;
     private static final int LOCKED_BYTES = 16 << 20;
     private static final String SEND_REPORT = "please open an issue with the report";
 
@@ -67,7 +67,7 @@ public final class GpuCheck {
             });
         } catch (RuntimeException | LinkageError e) {
             Optional<DeviceFault> fault = DeviceFault.of(e);
-            check.found(Finding.missing(
+            check.addFinding(Finding.missing(
                     "gpu",
                     fault.map(DeviceFault::text).orElse(MachineCheck.rootCause(e)),
                     fault.isPresent() ? "check the GPU with nvidia-smi" : MachineCheck.CUDA_ADVICE));
@@ -79,17 +79,17 @@ public final class GpuCheck {
         ObjectNode device = report.putObject("device");
         DeviceFacts.items(gpu).forEach(device::put);
         device.put("cuda.driver", CudaDriver.driverVersion()).put("memory_bytes", CudaDriver.memoryBytes());
-        found(Finding.ok(
+        addFinding(Finding.ok(
                 "gpu",
                 CudaDriver.deviceName() + ", " + ByteSize.text(CudaDriver.memoryBytes()) + ", driver for CUDA "
                         + CudaDriver.driverVersion()));
-        found(pinning());
+        addFinding(checkPinning());
         TrainSpec.Precision fastest = TrainSpec.Precision.FP32;
         for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
             Optional<String> refusal = CudaSupportRule.refusal(
                     TrainingRate.STEEL_LLM.attention().headSize(), precision, CudaDriver.capability());
             if (refusal.isPresent()) {
-                found(Finding.warning(precision.key(), "not supported", refusal.get()));
+                addFinding(Finding.warning(precision.key(), "not supported", refusal.get()));
             } else {
                 SelfTestCase.all(precision).forEach(test -> selfTest(cpu, gpu, test));
                 fastest = precision;
@@ -102,7 +102,7 @@ public final class GpuCheck {
      * Checks that shared memory can be pinned. Gradients live in mapped files in /dev/shm, and some drivers, kernels
      * and containers cannot page-lock those.
      */
-    private static Finding pinning() {
+    private static Finding checkPinning() {
         String advice =
                 "copies of gradients will be slow: run ulimit -l unlimited, or give a container --ulimit memlock=-1";
         try (FileChannel file = FileChannel.open(
@@ -111,8 +111,8 @@ public final class GpuCheck {
                         StandardOpenOption.WRITE,
                         StandardOpenOption.DELETE_ON_CLOSE);
                 HostPages pages = HostPages.of(Placement.CUDA)) {
-            pages.lock(file.map(FileChannel.MapMode.READ_WRITE, 0, LOCKED_BYTES));
-            return pages.lockedAll()
+            pages.pin(file.map(FileChannel.MapMode.READ_WRITE, 0, LOCKED_BYTES));
+            return pages.allPinned()
                     ? Finding.ok("pinning", "the driver locks memory in /dev/shm")
                     : Finding.warning("pinning", "the driver cannot lock memory in /dev/shm", advice);
         } catch (IOException e) {
@@ -129,7 +129,7 @@ public final class GpuCheck {
             entry.put("digest", verdict.digest().hex()).put("repeatable", verdict.repeatable());
             entry.put("difference", verdict.difference()).put("tolerance", verdict.tolerance());
             entry.put("furthest", verdict.furthest()).put("independent", verdict.independent());
-            found(verdict.failure()
+            addFinding(verdict.failure()
                     .map(failure -> Finding.missing("self-test", name + failure, SEND_REPORT))
                     .orElse(Finding.ok(
                             "self-test",
@@ -139,7 +139,7 @@ public final class GpuCheck {
             if (DeviceFault.fatal().isDone()) {
                 throw e;
             }
-            found(Finding.missing("self-test", name + "a kernel failed; the report has its error", SEND_REPORT));
+            addFinding(Finding.missing("self-test", name + "a kernel failed; the report has its error", SEND_REPORT));
         }
     }
 
@@ -149,12 +149,12 @@ public final class GpuCheck {
         ObjectNode speed = report.putObject("speed").put("precision", precision.key());
         speed.put("peak_flops", peak);
         FlatVectors weights = TrainingRate.weights(ParameterTable.of(TrainingRate.STEEL_LLM), precision);
-        for (int rows = ROWS; rows >= 1; rows /= 2) {
+        for (int rows = MICRO_BATCH; rows >= 1; rows /= 2) {
             try {
-                double rate = TrainingRate.measure(gpu, weights, precision, rows, LENGTH, System::nanoTime);
-                double mfu = rate / LENGTH * FlopCount.ofSequence(TrainingRate.STEEL_LLM, LENGTH) / peak;
+                double rate = TrainingRate.measure(gpu, weights, precision, rows, SEQUENCE_LENGTH, System::nanoTime);
+                double mfu = rate / SEQUENCE_LENGTH * FlopCount.ofSequence(TrainingRate.STEEL_LLM, SEQUENCE_LENGTH) / peak;
                 speed.put("micro_batch", rows).put("tokens_per_second", rate).put("mfu", mfu);
-                found(Finding.ok(
+                addFinding(Finding.ok(
                         "speed",
                         String.format(
                                 Locale.ROOT,
@@ -162,7 +162,7 @@ public final class GpuCheck {
                                 rate,
                                 precision.key(),
                                 rows,
-                                LENGTH,
+                                SEQUENCE_LENGTH,
                                 100 * mfu,
                                 peak / 1e12)));
                 return;
@@ -172,11 +172,11 @@ public final class GpuCheck {
                 }
             }
         }
-        found(Finding.warning(
+        addFinding(Finding.warning(
                 "speed", "not measured: a model of 1.12 B parameters does not fit this GPU", "train smaller models"));
     }
 
-    private void found(Finding finding) {
+    private void addFinding(Finding finding) {
         report.withArray("findings").add(finding.json());
         listener.accept(finding);
     }

@@ -30,8 +30,8 @@ import org.steelworks.ops.admin.join.RegistryService;
 
 /** Checks whether this machine can join a cluster. Blocks for up to about 11 s per control node. */
 public final class JoinCheck {
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
-    private static final Duration REFUSAL = Duration.ofSeconds(1);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration REJECTION_TIMEOUT = Duration.ofSeconds(1);
 
     private JoinCheck() {}
 
@@ -49,7 +49,7 @@ public final class JoinCheck {
                 clock.instant(),
                 new Validity(keys.validFrom(), keys.issued(), bundle.expires()),
                 local.bind().isEmpty() ? bundle.loopback() : Optional.empty(),
-                controls(bundle, new ControlProbe(keys.context(), PATIENCE, REFUSAL)));
+                probeControlNodes(bundle, new ControlProbe(keys.context(), CONNECT_TIMEOUT, REJECTION_TIMEOUT)));
         List<Finding> findings = new ArrayList<>(JoinRule.findings(bundle.node(), bundle.host(), facts));
         // The registry can only be queried if a control node of this cluster is running.
         if (!bundle.roles().contains("control")
@@ -117,48 +117,48 @@ public final class JoinCheck {
     /** The node that this machine would run. */
     private record Candidate(String host, int port, int dataPort, int workers, LocalSettings local) {
         JoinFacts facts(
-                Instant now, Validity validity, Optional<LoopbackRule.Problem> loopback, List<ControlTry> controls)
+                Instant now, Validity validity, Optional<LoopbackRule.Problem> loopback, List<ControlTry> controlProbes)
                 throws IOException {
             String bind = local.bind();
-            String listens = bind.isEmpty() ? host : bind;
-            HostPlace place = HostPlace.of(listens);
+            String listenHost = bind.isEmpty() ? host : bind;
+            HostPlace location = HostPlace.of(listenHost);
             AeronSettings aeron = DoctorSettings.aeron(local);
             return new JoinFacts(
                     now,
                     validity.from(),
                     validity.issued(),
                     validity.until(),
-                    place,
+                    location,
                     bind,
                     loopback,
-                    ports(this, listens, place),
-                    controls,
-                    mtu(listens, place),
+                    ports(this, listenHost, location),
+                    controlProbes,
+                    mtu(listenHost, location),
                     new JoinFacts.Needs(
                             aeron.udpMtuBytes(),
                             aeron.folder(),
                             StreamPlan.sharedMemoryBytes(workers + 1, 1, aeron),
                             aeron.socketBufferBytes()),
-                    free(aeron.folder()),
+                    freeBytes(aeron.folder()),
                     socketBuffer(aeron.socketBufferBytes()));
         }
     }
 
-    private static List<JoinFacts.Port> ports(Candidate node, String listens, HostPlace place)
+    private static List<JoinFacts.Port> ports(Candidate node, String listenHost, HostPlace location)
             throws UnknownHostException {
         // Binding to another machine's address always fails, so test the port on the wildcard address in that case.
-        InetAddress at = place.here() ? InetAddress.getByName(listens) : new InetSocketAddress(0).getAddress();
+        InetAddress bindAddress = location.local() ? InetAddress.getByName(listenHost) : new InetSocketAddress(0).getAddress();
         List<JoinFacts.Port> ports = new ArrayList<>();
-        ports.add(new JoinFacts.Port(false, node.port(), tcp(new InetSocketAddress(at, node.port()))));
+        ports.add(new JoinFacts.Port(false, node.port(), tcpBindError(new InetSocketAddress(bindAddress, node.port()))));
         // Port 0 means that the node picks free ports.
         int last = node.dataPort() == 0 ? 0 : node.dataPort() + node.workers();
         for (int port = node.dataPort(); port <= last; port++) {
-            ports.add(new JoinFacts.Port(true, port, udp(new InetSocketAddress(at, port))));
+            ports.add(new JoinFacts.Port(true, port, udpBindError(new InetSocketAddress(bindAddress, port))));
         }
         return ports;
     }
 
-    private static String tcp(InetSocketAddress address) {
+    private static String tcpBindError(InetSocketAddress address) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.bind(address);
             return "";
@@ -167,7 +167,7 @@ public final class JoinCheck {
         }
     }
 
-    private static String udp(InetSocketAddress address) {
+    private static String udpBindError(InetSocketAddress address) {
         try (DatagramChannel socket = DatagramChannel.open()) {
             socket.bind(address);
             return "";
@@ -176,36 +176,36 @@ public final class JoinCheck {
         }
     }
 
-    private static List<ControlTry> controls(JoinBundle bundle, ControlProbe probe) {
-        List<ControlTry> tries = new ArrayList<>();
-        String own = bundle.roles().contains("control") ? bundle.host() + ":" + bundle.port() : "";
+    private static List<ControlTry> probeControlNodes(JoinBundle bundle, ControlProbe probe) {
+        List<ControlTry> results = new ArrayList<>();
+        String selfAddress = bundle.roles().contains("control") ? bundle.host() + ":" + bundle.port() : "";
         for (String control : bundle.control()) {
-            if (!control.equals(own)) {
+            if (!control.equals(selfAddress)) {
                 int colon = control.lastIndexOf(':');
-                tries.add(probe.reach(control.substring(0, colon), Integer.parseInt(control.substring(colon + 1))));
+                results.add(probe.reach(control.substring(0, colon), Integer.parseInt(control.substring(colon + 1))));
             }
         }
-        return tries;
+        return results;
     }
 
-    private static int mtu(String listens, HostPlace place) throws IOException {
-        boolean onlyInterface = listens.equals("0.0.0.0") && place.own().size() == 1;
-        if (!place.here() && !onlyInterface) {
+    private static int mtu(String listenHost, HostPlace location) throws IOException {
+        boolean onlyInterface = listenHost.equals("0.0.0.0") && location.localAddresses().size() == 1;
+        if (!location.local() && !onlyInterface) {
             return 0;
         }
-        String address = onlyInterface ? place.own().get(0) : listens;
+        String address = onlyInterface ? location.localAddresses().get(0) : listenHost;
         NetworkInterface network = NetworkInterface.getByInetAddress(InetAddress.getByName(address));
         return network == null ? 0 : network.getMTU();
     }
 
-    private static long free(Path folder) throws IOException {
+    private static long freeBytes(Path folder) throws IOException {
         return Files.isDirectory(folder) ? Files.getFileStore(folder).getUsableSpace() : -1;
     }
 
-    private static int socketBuffer(int asked) throws IOException {
+    private static int socketBuffer(int requestedBytes) throws IOException {
         try (DatagramChannel socket = DatagramChannel.open()) {
-            socket.setOption(StandardSocketOptions.SO_RCVBUF, asked);
-            socket.setOption(StandardSocketOptions.SO_SNDBUF, asked);
+            socket.setOption(StandardSocketOptions.SO_RCVBUF, requestedBytes);
+            socket.setOption(StandardSocketOptions.SO_SNDBUF, requestedBytes);
             return Math.min(
                     socket.getOption(StandardSocketOptions.SO_RCVBUF),
                     socket.getOption(StandardSocketOptions.SO_SNDBUF));

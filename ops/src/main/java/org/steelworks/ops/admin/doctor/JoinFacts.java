@@ -14,14 +14,14 @@ import org.steelworks.ops.admin.join.LoopbackRule;
  * @param validFrom the start of the certificate's validity, which is earlier than {@code issued}
  * @param issued when the join file was created, on the issuing machine's clock
  * @param expires the end of the certificate's validity
- * @param place whether the join file's host is this machine
+ * @param location whether the join file's host is this machine
  * @param bind the local address to listen on, or empty for the join file's host
  * @param loopback the problem, if the host resolves to a loopback address
  * @param ports the ports that the node would listen on
  * @param controls the probe results of the control nodes, excluding this machine
  * @param mtu the network interface's MTU in bytes, or 0 if unknown
- * @param needs the requirements of the data plane
- * @param sharedFree the free bytes in {@code needs.sharedFolder()}, or -1 if the folder does not exist
+ * @param requirements the requirements of the data plane
+ * @param sharedFree the free bytes in {@code requirements.sharedFolder()}, or -1 if the folder does not exist
  * @param socketBuffer the UDP socket buffer size that the kernel grants, in bytes
  */
 record JoinFacts(
@@ -29,13 +29,13 @@ record JoinFacts(
         Instant validFrom,
         Instant issued,
         Instant expires,
-        HostPlace place,
+        HostPlace location,
         String bind,
         Optional<LoopbackRule.Problem> loopback,
         List<Port> ports,
         List<ControlTry> controls,
         int mtu,
-        Needs needs,
+        Needs requirements,
         long sharedFree,
         int socketBuffer) {
     JoinFacts {

@@ -14,10 +14,10 @@ import org.steelworks.ops.platform.machine.ByteSize;
 /** Predicts the problems that a machine will have when it joins, with advice for each. */
 final class JoinRule {
     /** The size of the IPv4 and UDP headers in bytes. */
-    private static final int HEADERS = 28;
+    private static final int HEADER_BYTES = 28;
 
     /** How far the local time may precede the join file's creation time without a warning. */
-    private static final Duration SLIGHT = Duration.ofSeconds(5);
+    private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
     private static final String OTHER_PORTS =
             "steel cert node, or steel node with an invitation, takes --port and --data-port";
@@ -31,7 +31,7 @@ final class JoinRule {
     static List<Finding> findings(String node, String host, JoinFacts facts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(
-                facts.loopback().map(JoinRule::loopback).orElseGet(() -> address(host, facts.bind(), facts.place())));
+                facts.loopback().map(JoinRule::loopback).orElseGet(() -> address(host, facts.bind(), facts.location())));
         findings.add(certificate(node, host, facts));
         findings.add(clock(facts));
         findings.addAll(ports(facts.ports()));
@@ -54,7 +54,7 @@ final class JoinRule {
      * @param invitation the result of checking the invitation with the control node
      */
     static List<Finding> findings(String host, Finding invitation, JoinFacts facts) {
-        List<Finding> findings = new ArrayList<>(List.of(address(host, facts.bind(), facts.place()), invitation));
+        List<Finding> findings = new ArrayList<>(List.of(address(host, facts.bind(), facts.location()), invitation));
         findings.addAll(ports(facts.ports()));
         findings.addAll(capacity(facts));
         return findings;
@@ -65,7 +65,7 @@ final class JoinRule {
         findings.add(Finding.ok(
                 "protocol",
                 WireProtocol.version() + "; steel version on the control node must print the same version"));
-        findings.add(mtu(facts.mtu(), facts.needs()));
+        findings.add(mtu(facts.mtu(), facts.requirements()));
         findings.add(sharedMemory(facts));
         findings.add(socketBuffer(facts));
         return findings;
@@ -77,19 +77,19 @@ final class JoinRule {
                 : Finding.warning("address", problem.reason(), problem.advice());
     }
 
-    private static Finding address(String host, String bind, HostPlace place) {
+    private static Finding address(String host, String bind, HostPlace location) {
         if (!bind.isEmpty()) {
             return Finding.ok(
                     "address",
                     "listens at " + bind + "; " + host + " must forward the ports below to it (not checked from here)");
         }
-        if (place.here()) {
+        if (location.local()) {
             return Finding.ok("address", host + " is this machine");
         }
-        return place.known()
+        return location.resolved()
                 ? Finding.missing(
                         "address",
-                        "the file is for the machine at " + host + ", and this one has " + place.ownText(),
+                        "the file is for the machine at " + host + ", and this one has " + location.localAddressesText(),
                         "create a file for this machine:  steel cert node NAME --host ADDRESS;  behind NAT, add "
                                 + " --bind 0.0.0.0")
                 : Finding.missing(
@@ -103,35 +103,35 @@ final class JoinRule {
         if (facts.now().isBefore(facts.validFrom())) {
             return Finding.missing(
                     item,
-                    "it is valid from " + facts.validFrom() + ", and the clock here says " + seconds(facts.now()),
+                    "it is valid from " + facts.validFrom() + ", and the clock here says " + truncateToSeconds(facts.now()),
                     "set the clock of this machine, and check the clock of the machine that created the file");
         }
         return facts.now().isAfter(facts.expires())
                 ? Finding.missing(
                         item,
-                        "it expired on " + facts.expires() + ", and the clock here says " + seconds(facts.now()),
+                        "it expired on " + facts.expires() + ", and the clock here says " + truncateToSeconds(facts.now()),
                         "set the clock, or make a new file:  steel cert node " + node + " --host " + host)
                 : Finding.ok(item, "valid until " + facts.expires());
     }
 
     /** Checks the clock against the join file's creation time, because a non-member cannot get the cluster's time. */
     private static Finding clock(JoinFacts facts) {
-        Duration behind = Duration.between(facts.now(), facts.issued());
-        String says = "it is " + seconds(facts.now()) + " here";
-        return behind.compareTo(SLIGHT) > 0
+        Duration lag = Duration.between(facts.now(), facts.issued());
+        String localTimeText = "it is " + truncateToSeconds(facts.now()) + " here";
+        return lag.compareTo(CLOCK_TOLERANCE) > 0
                 ? Finding.warning(
                         "clock",
-                        says + ", and the file was made at " + seconds(facts.issued())
-                                + ": one of the two clocks is wrong by " + behind.toMinutes() + " min or more",
+                        localTimeText + ", and the file was made at " + truncateToSeconds(facts.issued())
+                                + ": one of the two clocks is wrong by " + lag.toMinutes() + " min or more",
                         "synchronize both machines with NTP, for example  timedatectl set-ntp true;  a clock that"
                                 + " is a day slow makes the certificate invalid")
                 : Finding.ok(
                         "clock",
-                        says + ", after the file was made; steel status compares it with the control node's after the"
+                        localTimeText + ", after the file was made; steel status compares it with the control node's after the"
                                 + " join");
     }
 
-    private static Instant seconds(Instant time) {
+    private static Instant truncateToSeconds(Instant time) {
         return time.truncatedTo(ChronoUnit.SECONDS);
     }
 
@@ -139,13 +139,13 @@ final class JoinRule {
         List<Finding> findings = new ArrayList<>();
         for (boolean udp : new boolean[] {false, true}) {
             String protocol = udp ? "UDP" : "TCP";
-            List<JoinFacts.Port> own =
+            List<JoinFacts.Port> protocolPorts =
                     ports.stream().filter(port -> port.udp() == udp).toList();
             List<JoinFacts.Port> taken =
-                    own.stream().filter(port -> !port.failure().isEmpty()).toList();
+                    protocolPorts.stream().filter(port -> !port.failure().isEmpty()).toList();
             findings.add(
                     taken.isEmpty()
-                            ? Finding.ok(protocol + " ports", range(own) + " free")
+                            ? Finding.ok(protocol + " ports", range(protocolPorts) + " free")
                             : Finding.missing(
                                     protocol + " ports",
                                     numbers(taken) + " cannot be bound: "
@@ -169,7 +169,7 @@ final class JoinRule {
     private static Finding reach(ControlTry control) {
         String item = "control node";
         String to = control.host() + ", TCP port " + control.port();
-        String way = "from " + control.from() + " to " + to;
+        String route = "from " + control.from() + " to " + to;
         return switch (control.reach()) {
             case NO_ADDRESS ->
                 Finding.missing(
@@ -179,18 +179,18 @@ final class JoinRule {
             case NO_WAY ->
                 Finding.missing(
                         item,
-                        "there is no route " + way + ": " + control.detail(),
+                        "there is no route " + route + ": " + control.detail(),
                         "check the network:  ip route get " + control.host());
             case SILENT ->
                 Finding.missing(
                         item,
-                        "no answer " + way + ": " + control.detail(),
+                        "no answer " + route + ": " + control.detail(),
                         "check that the machine is running, and allow TCP port " + control.port()
                                 + " through every firewall between " + control.from() + " and " + control.host());
             case NOTHING_LISTENS ->
                 Finding.missing(
                         item,
-                        "the connection " + way + ", reaches a closed port",
+                        "the connection " + route + ", reaches a closed port",
                         "start  steel node --join  there first; if it is already running, a firewall rejects the port");
             default -> Finding.ok(item, to + " can be reached from " + control.from());
         };
@@ -198,82 +198,82 @@ final class JoinRule {
 
     private static Finding tls(ControlTry control, Instant now) {
         String item = "TLS";
-        String at = control.host() + ":" + control.port();
+        String address = control.host() + ":" + control.port();
         return switch (control.reach()) {
             case OTHER_AUTHORITY ->
                 Finding.missing(
                         item,
-                        at + " belongs to another cluster: its certificate was signed by another authority",
+                        address + " belongs to another cluster: its certificate was signed by another authority",
                         "all join files of a cluster come from one  steel cert init;  create this machine's file"
                                 + " again where the control node's file was created");
             case OTHER_HOST ->
                 Finding.missing(
                         item,
-                        "the server at " + at + " has the certificate of another address: " + control.detail(),
+                        "the server at " + address + " has the certificate of another address: " + control.detail(),
                         "start the control node with the join file for its own machine");
             case OUT_OF_TIME ->
                 Finding.missing(
                         item,
-                        "the certificate of " + at + " is not valid at " + seconds(now) + ", the time here",
+                        "the certificate of " + address + " is not valid at " + truncateToSeconds(now) + ", the time here",
                         "compare  date -u  on both machines");
             case NOT_LET_IN ->
                 Finding.missing(
                         item,
-                        at + " refuses this machine's certificate: " + control.detail(),
+                        address + " refuses this machine's certificate: " + control.detail(),
                         "compare  date -u  on both machines, and create this machine's file again where the"
                                 + " control node's file was created");
             case NO_TLS ->
                 Finding.missing(
                         item,
-                        "the server at " + at + " does not use TLS: " + control.detail(),
+                        "the server at " + address + " does not use TLS: " + control.detail(),
                         "another program listens there, or a node that was started without a join file");
-            default -> Finding.ok(item, at + " and this machine accept each other's certificates");
+            default -> Finding.ok(item, address + " and this machine accept each other's certificates");
         };
     }
 
     private static Finding mtu(int mtu, JoinFacts.Needs needs) {
-        int packet = needs.datagram() + HEADERS;
-        String need = "steel.aeron.udp-mtu makes packets of " + packet;
+        int packet = needs.datagram() + HEADER_BYTES;
+        String requirementText = "steel.aeron.udp-mtu makes packets of " + packet;
         if (mtu == 0) {
             return Finding.warning(
                     "MTU",
-                    "unknown, because the network interface is unknown; " + need,
+                    "unknown, because the network interface is unknown; " + requirementText,
                     "the interface must accept packets of that size");
         }
         return mtu < packet
                 ? Finding.missing(
                         "MTU",
-                        "the interface accepts packets of " + mtu + " bytes, and " + need,
+                        "the interface accepts packets of " + mtu + " bytes, and " + requirementText,
                         "raise the interface's MTU, or lower steel.aeron.udp-mtu on all machines")
-                : Finding.ok("MTU", mtu + " bytes; " + need);
+                : Finding.ok("MTU", mtu + " bytes; " + requirementText);
     }
 
     private static Finding sharedMemory(JoinFacts facts) {
-        JoinFacts.Needs needs = facts.needs();
-        String need = "the node's streams need " + ByteSize.text(needs.sharedBytes());
+        JoinFacts.Needs needs = facts.requirements();
+        String requirementText = "the node's streams need " + ByteSize.text(needs.sharedBytes());
         if (facts.sharedFree() < 0) {
             return Finding.missing(
                     "stream memory",
-                    needs.sharedFolder() + " does not exist, and " + need,
+                    needs.sharedFolder() + " does not exist, and " + requirementText,
                     "steel.aeron.folder must name a memory-backed folder");
         }
         return facts.sharedFree() < needs.sharedBytes()
                 ? Finding.missing(
                         "stream memory",
-                        needs.sharedFolder() + " has " + ByteSize.text(facts.sharedFree()) + " free, and " + need,
+                        needs.sharedFolder() + " has " + ByteSize.text(facts.sharedFree()) + " free, and " + requirementText,
                         "mount it larger, for example  mount -o remount,size=2g " + needs.sharedFolder()
                                 + ",  or use fewer --workers")
-                : Finding.ok("stream memory", ByteSize.text(facts.sharedFree()) + " free; " + need);
+                : Finding.ok("stream memory", ByteSize.text(facts.sharedFree()) + " free; " + requirementText);
     }
 
     private static Finding socketBuffer(JoinFacts facts) {
-        int asked = facts.needs().socketBuffer();
-        return facts.socketBuffer() < asked
+        int requestedBytes = facts.requirements().socketBuffer();
+        return facts.socketBuffer() < requestedBytes
                 ? Finding.warning(
                         "UDP buffers",
-                        "the kernel grants " + (facts.socketBuffer() >> 10) + " KiB of the " + (asked >> 10)
+                        "the kernel grants " + (facts.socketBuffer() >> 10) + " KiB of the " + (requestedBytes >> 10)
                                 + " KiB that steel.aeron.socket-buffer asks for: transfers between machines will be slower",
-                        "sysctl -w net.core.rmem_max=" + asked + " net.core.wmem_max=" + asked)
-                : Finding.ok("UDP buffers", (asked >> 10) + " KiB");
+                        "sysctl -w net.core.rmem_max=" + requestedBytes + " net.core.wmem_max=" + requestedBytes)
+                : Finding.ok("UDP buffers", (requestedBytes >> 10) + " KiB");
     }
 }

@@ -26,9 +26,9 @@ public final class MachineCheck {
     private static final int NEWEST_TESTED_JAVA = 25;
 
     private static final long GIB = 1L << 30;
-    private static final long LITTLE_MEMORY = 4 * GIB;
-    private static final long LITTLE_SHARED_MEMORY = GIB / 4;
-    private static final long LITTLE_DISK = 5 * GIB;
+    private static final long MIN_MEMORY_BYTES = 4 * GIB;
+    private static final long MIN_SHARED_MEMORY_BYTES = GIB / 4;
+    private static final long MIN_DISK_BYTES = 5 * GIB;
     private static final int PORT = 7600;
     static final String CUDA_ADVICE = "see \"Set up\" in docs/guides/gpu.md";
 
@@ -56,15 +56,15 @@ public final class MachineCheck {
         findings.add(space(
                 "/dev/shm",
                 Path.of("/dev/shm"),
-                LITTLE_SHARED_MEMORY,
+                MIN_SHARED_MEMORY_BYTES,
                 "workers exchange gradients there: mount it larger, for example  mount -o remount,size=2g"
                         + " /dev/shm"));
         findings.add(space(
                 "disk here",
                 Path.of("").toAbsolutePath(),
-                LITTLE_DISK,
+                MIN_DISK_BYTES,
                 "checkpoints need 3 x 12 bytes per parameter: free some space or use another disk"));
-        findings.add(temporary());
+        findings.add(nativeCacheSpace());
         findings.add(libtorch());
         findings.add(devices());
         return findings;
@@ -85,13 +85,13 @@ public final class MachineCheck {
 
     private static Finding memory(MachineFacts machine) {
         String found = ByteSize.text(machine.memoryBytes()) + ", available " + ByteSize.text(machine.availableBytes());
-        return machine.availableBytes() >= LITTLE_MEMORY
+        return machine.availableBytes() >= MIN_MEMORY_BYTES
                 ? new Finding("memory", Finding.State.OK, found, "")
                 : new Finding(
                         "memory", Finding.State.WARNING, found, "steel plan RECIPE shows what a training run needs");
     }
 
-    private static Finding space(String item, Path path, long little, String advice) throws IOException {
+    private static Finding space(String item, Path path, long minBytes, String advice) throws IOException {
         if (!Files.isDirectory(path)) {
             return new Finding(item, Finding.State.MISSING, path + " does not exist", advice);
         }
@@ -101,13 +101,13 @@ public final class MachineCheck {
             return new Finding(
                     item, Finding.State.MISSING, found + ", not writable", "make " + path + " writable for this user");
         }
-        return store.getUsableSpace() >= little
+        return store.getUsableSpace() >= minBytes
                 ? new Finding(item, Finding.State.OK, found, "")
                 : new Finding(item, Finding.State.WARNING, found, advice);
     }
 
     /** Checks the space in the user's folder into which native libraries are unpacked on first use. */
-    private static Finding temporary() throws IOException {
+    private static Finding nativeCacheSpace() throws IOException {
         String home = System.getenv().getOrDefault("DJL_CACHE_DIR", System.getProperty("user.home"));
         return space("disk home", Path.of(home), GIB, "libtorch is unpacked there: free 1 GiB, or set DJL_CACHE_DIR");
     }
@@ -132,14 +132,14 @@ public final class MachineCheck {
     }
 
     private static Finding devices() {
-        GpuSetup setup = GpuSetup.here();
+        GpuSetup setup = GpuSetup.detect();
         if (!setup.ready() && setup.state() != GpuSetup.State.NO_GPU) {
             return Finding.warning(
                     "gpu",
                     (setup.name().isEmpty() ? "an NVIDIA device" : setup.name()) + ", not usable",
                     setup.problem());
         }
-        int count = setup.ready() ? setup.count() : CudaDevices.here().names().size();
+        int count = setup.ready() ? setup.count() : CudaDevices.detect().names().size();
         if (count == 0) {
             return new Finding("gpu", Finding.State.OK, "no NVIDIA device; train.device must be cpu", "");
         }

@@ -19,10 +19,10 @@ import org.steelworks.core.io.Daemons;
  * Blocking.
  */
 public record Fleet(Inventory inventory) {
-    private static final int AT_ONCE = 16;
+    private static final int MAX_PARALLEL_CHECKS = 16;
 
     /** A script prefix that merges stderr into stdout, so that the last line of output describes the outcome. */
-    private static final String WITH_ERRORS = "exec 2>&1\n";
+    private static final String MERGE_STDERR = "exec 2>&1\n";
 
     private static final String CHECK =
             """
@@ -102,18 +102,18 @@ public record Fleet(Inventory inventory) {
     /** Runs the check script on each machine, and returns the results by host name. */
     public Map<String, RemoteShell.Answer> check(Map<String, Inventory.Host> hosts)
             throws IOException, InterruptedException {
-        ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE, Daemons.named("steel-hosts"));
+        ExecutorService threads = Executors.newFixedThreadPool(MAX_PARALLEL_CHECKS, Daemons.named("steel-hosts"));
         try {
-            List<Future<RemoteShell.Answer>> asked = new ArrayList<>();
+            List<Future<RemoteShell.Answer>> futures = new ArrayList<>();
             hosts.values()
                     .forEach(host ->
-                            asked.add(threads.submit(() -> new RemoteShell(inventory, host).run(CHECK, variables()))));
-            Map<String, RemoteShell.Answer> answers = new LinkedHashMap<>();
+                            futures.add(threads.submit(() -> new RemoteShell(inventory, host).run(CHECK, variables()))));
+            Map<String, RemoteShell.Answer> results = new LinkedHashMap<>();
             int i = 0;
             for (String name : hosts.keySet()) {
-                answers.put(name, asked.get(i++).get());
+                results.put(name, futures.get(i++).get());
             }
-            return answers;
+            return results;
         } catch (ExecutionException e) {
             throw new IOException(e.getCause().getMessage(), e.getCause());
         } finally {
@@ -122,15 +122,15 @@ public record Fleet(Inventory inventory) {
     }
 
     /** Starts or stops the nodes one at a time. Returns false at the first failure. */
-    public boolean turn(Map<String, Inventory.Host> hosts, boolean on, Consumer<String> progress) throws IOException {
+    public boolean turn(Map<String, Inventory.Host> hosts, boolean running, Consumer<String> progress) throws IOException {
         for (Map.Entry<String, Inventory.Host> host : hosts.entrySet()) {
-            String script = on
+            String script = running
                     ? "if ( eval \"$running\" ) >/dev/null 2>&1; then echo 'runs already'; else eval \"$start\"; echo started; fi"
                     : "if ( eval \"$running\" ) >/dev/null 2>&1; then eval \"$stop\"; echo stopped; else echo 'does not run'; fi";
-            RemoteShell.Answer answer =
-                    new RemoteShell(inventory, host.getValue()).run(WITH_ERRORS + script, variables());
-            progress.accept(host.getKey() + ": " + answer.lastLine());
-            if (!answer.good()) {
+            RemoteShell.Answer result =
+                    new RemoteShell(inventory, host.getValue()).run(MERGE_STDERR + script, variables());
+            progress.accept(host.getKey() + ": " + result.lastLine());
+            if (!result.succeeded()) {
                 return false;
             }
         }
@@ -143,34 +143,34 @@ public record Fleet(Inventory inventory) {
      *
      * @param release the release's folder in the archive
      * @param sha256 the checksum of the archive
-     * @param wait how long a node may take to join
+     * @param joinTimeout how long a node may take to join
      */
     public boolean upgrade(
             Map<String, Inventory.Host> hosts,
             Path archive,
             String release,
             String sha256,
-            Duration wait,
+            Duration joinTimeout,
             Consumer<String> progress)
             throws IOException {
-        String there = inventory.directory() + "/" + archive.getFileName();
+        String remoteArchive = inventory.directory() + "/" + archive.getFileName();
         for (Map.Entry<String, Inventory.Host> host : hosts.entrySet()) {
             RemoteShell shell = new RemoteShell(inventory, host.getValue());
             progress.accept(host.getKey() + ": takes " + archive.getFileName());
             Map<String, String> variables = variables();
-            variables.put("archive", there);
+            variables.put("archive", remoteArchive);
             variables.put("release", release);
             variables.put("sum", sha256);
-            variables.put("wait", Long.toString(wait.toSeconds()));
-            RemoteShell.Answer answer = shell.run("mkdir -p \"$dir\"", variables);
-            if (answer.good()) {
-                answer = shell.copy(archive, there);
+            variables.put("wait", Long.toString(joinTimeout.toSeconds()));
+            RemoteShell.Answer result = shell.run("mkdir -p \"$dir\"", variables);
+            if (result.succeeded()) {
+                result = shell.copy(archive, remoteArchive);
             }
-            if (answer.good()) {
-                answer = shell.run(WITH_ERRORS + UPGRADE, variables, wait);
+            if (result.succeeded()) {
+                result = shell.run(MERGE_STDERR + UPGRADE, variables, joinTimeout);
             }
-            progress.accept(host.getKey() + ": " + answer.lastLine());
-            if (!answer.good()) {
+            progress.accept(host.getKey() + ": " + result.lastLine());
+            if (!result.succeeded()) {
                 return false;
             }
         }

@@ -28,7 +28,7 @@ public record Inventory(
     private static final ObjectMapper YAML =
             new ObjectMapper(new YAMLFactory()).enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     private static final String NAME = "[a-z0-9-]{1,64}";
-    private static final long LARGEST = 1 << 20;
+    private static final long MAX_FILE_BYTES = 1 << 20;
 
     /** @param address the ssh destination: HOST or USER@HOST */
     public record Host(String address) {}
@@ -48,12 +48,12 @@ public record Inventory(
      * @throws IOException if the file is invalid, with the location and cause
      */
     public static Inventory read(Path file) throws IOException {
-        if (!Files.isRegularFile(file) || Files.size(file) > LARGEST) {
+        if (!Files.isRegularFile(file) || Files.size(file) > MAX_FILE_BYTES) {
             throw new IOException("the inventory " + file + " does not exist or is larger than a megabyte");
         }
-        Inventory read;
+        Inventory inventory;
         try {
-            read = YAML.readValue(Files.readString(file), Inventory.class);
+            inventory = YAML.readValue(Files.readString(file), Inventory.class);
         } catch (UnrecognizedPropertyException e) {
             throw new IOException(
                     file + ":" + e.getLocation().getLineNr() + ": there is no key '" + e.getPropertyName()
@@ -66,16 +66,16 @@ public record Inventory(
                             + e.getOriginalMessage().lines().findFirst().orElse(""),
                     e);
         }
-        if (read == null || read.hosts.isEmpty()) {
+        if (inventory == null || inventory.hosts.isEmpty()) {
             throw new IOException(file + ": it lists no hosts; write hosts: {gpu-1: {address: ops@10.0.0.1}}");
         }
-        read.hosts.forEach((name, host) -> {
+        inventory.hosts.forEach((name, host) -> {
             if (!name.matches(NAME) || host == null || host.address == null || !host.address.matches("[^\\s-]\\S*")) {
                 throw new IllegalArgumentException(file + ": the host '" + name
                         + "' needs a name of letters, digits and hyphens, and an address such as ops@10.0.0.1");
             }
         });
-        return read;
+        return inventory;
     }
 
     /**
@@ -84,8 +84,8 @@ public record Inventory(
      * @param names the host names, or empty for all hosts
      * @throws IllegalArgumentException if a name is unknown
      */
-    public Map<String, Host> chosen(List<String> names) {
-        Map<String, Host> chosen = new LinkedHashMap<>(hosts);
+    public Map<String, Host> select(List<String> names) {
+        Map<String, Host> selected = new LinkedHashMap<>(hosts);
         for (String name : names) {
             if (!hosts.containsKey(name)) {
                 throw new IllegalArgumentException("there is no host '" + name + "' in the inventory; it has "
@@ -93,8 +93,8 @@ public record Inventory(
             }
         }
         if (!names.isEmpty()) {
-            chosen.keySet().retainAll(names);
+            selected.keySet().retainAll(names);
         }
-        return chosen;
+        return selected;
     }
 }

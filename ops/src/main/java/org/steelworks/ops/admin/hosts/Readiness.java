@@ -35,7 +35,7 @@ public record Readiness(State state, String detail) {
                     ? new Readiness(State.MEMBER, "the node is a member of its cluster")
                     : new Readiness(State.OUTSIDE, "the node has not joined a cluster yet");
         }
-        return JoinRefusals.isForProtocol(refusal)
+        return JoinRefusals.isProtocolMismatch(refusal)
                 ? new Readiness(State.WAITING, "the node waits until the control nodes are upgraded: " + refusal)
                 : new Readiness(State.OUTSIDE, "the node is refused: " + refusal);
     }

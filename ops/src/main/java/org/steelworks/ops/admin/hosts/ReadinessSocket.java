@@ -35,8 +35,8 @@ public final class ReadinessSocket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadinessSocket.class);
     private static final Path FOLDER = Path.of("/dev/shm");
     private static final String PREFIX = "steel.ready.";
-    private static final int ANSWER_BYTES = 4096;
-    private static final long ANSWER_WITHIN_MS = 5000;
+    private static final int MAX_REPLY_BYTES = 4096;
+    private static final long REPLY_TIMEOUT_MS = 5000;
 
     private final Path file = FOLDER.resolve(PREFIX + UUID.randomUUID());
     private final ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -62,8 +62,8 @@ public final class ReadinessSocket implements AutoCloseable {
         String release = release();
         while (server.isOpen()) {
             try (SocketChannel client = server.accept()) {
-                Readiness now = readiness.get();
-                client.write(StandardCharsets.UTF_8.encode(release + now.state() + " " + now.detail()));
+                Readiness current = readiness.get();
+                client.write(StandardCharsets.UTF_8.encode(release + current.state() + " " + current.detail()));
             } catch (IOException | IllegalStateException e) {
                 LOG.debug("A readiness request was not answered", e);
             }
@@ -78,7 +78,7 @@ public final class ReadinessSocket implements AutoCloseable {
     /**
      * Returns the readiness of the local node that runs this release. If there are several, returns the least ready.
      */
-    public static Readiness ask() throws IOException {
+    public static Readiness query() throws IOException {
         String release = release();
         List<Readiness> nodes = new ArrayList<>();
         for (Path file : sockets()) {
@@ -102,8 +102,8 @@ public final class ReadinessSocket implements AutoCloseable {
         try (SocketChannel node = connect(file);
                 Selector selector = Selector.open()) {
             node.register(selector, SelectionKey.OP_READ);
-            selector.select(ANSWER_WITHIN_MS);
-            ByteBuffer answer = ByteBuffer.allocate(ANSWER_BYTES);
+            selector.select(REPLY_TIMEOUT_MS);
+            ByteBuffer answer = ByteBuffer.allocate(MAX_REPLY_BYTES);
             node.read(answer);
             return StandardCharsets.UTF_8.decode(answer.flip()).toString();
         } catch (IOException e) {

@@ -13,7 +13,7 @@ import org.steelworks.core.io.ChildProcess;
 
 /** Runs shell scripts on a machine with the ssh client, using the current user's keys and settings. Blocking. */
 public final class RemoteShell {
-    private static final int PATIENCE_MIN = 15;
+    private static final int TIMEOUT_MINUTES = 15;
     /** The exit code when ssh itself fails. */
     private static final int SSH_FAILED = 255;
 
@@ -25,7 +25,7 @@ public final class RemoteShell {
      * last lines of standard error instead.
      */
     public record Answer(int exitCode, String text) {
-        public boolean good() {
+        public boolean succeeded() {
             return exitCode == 0;
         }
 
@@ -49,13 +49,13 @@ public final class RemoteShell {
         return run(script, variables, Duration.ZERO);
     }
 
-    /** Runs a script with the time limit extended by {@code waits}. */
-    Answer run(String script, Map<String, String> variables, Duration waits) throws IOException {
+    /** Runs a script with the time limit extended by {@code extraTime}. */
+    Answer run(String script, Map<String, String> variables, Duration extraTime) throws IOException {
         StringBuilder text = new StringBuilder("set -e\n");
         variables.forEach((name, value) ->
                 text.append(name).append('=').append(quoted(value)).append('\n'));
         byte[] input = text.append(script).append('\n').toString().getBytes(StandardCharsets.UTF_8);
-        return ssh("sh -s", PATIENCE_MIN + waits.toMinutes(), to -> to.write(input));
+        return ssh("sh -s", TIMEOUT_MINUTES + extraTime.toMinutes(), stdin -> stdin.write(input));
     }
 
     private static String quoted(String value) {
@@ -64,30 +64,30 @@ public final class RemoteShell {
 
     /** Copies a local file to a remote path. */
     public Answer copy(Path file, String target) throws IOException {
-        return ssh("cat > " + quoted(target), PATIENCE_MIN, to -> Files.copy(file, to));
+        return ssh("cat > " + quoted(target), TIMEOUT_MINUTES, stdin -> Files.copy(file, stdin));
     }
 
     /** Writes the standard input of a command. */
     private interface Input {
-        void writeTo(OutputStream to) throws IOException;
+        void writeTo(OutputStream stdin) throws IOException;
     }
 
     private Answer ssh(String command, long minutes, Input input) throws IOException {
-        List<String> words = new ArrayList<>(List.of("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"));
-        words.addAll(options);
-        words.addAll(List.of("--", host.address(), command));
+        List<String> arguments = new ArrayList<>(List.of("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"));
+        arguments.addAll(options);
+        arguments.addAll(List.of("--", host.address(), command));
         try (ChildProcess process =
-                ChildProcess.start(new ProcessBuilder(words)).withDeadline(Duration.ofMinutes(minutes))) {
-            try (OutputStream to = process.stdin()) {
-                input.writeTo(to);
+                ChildProcess.start(new ProcessBuilder(arguments)).withDeadline(Duration.ofMinutes(minutes))) {
+            try (OutputStream stdin = process.stdin()) {
+                input.writeTo(stdin);
             } catch (IOException e) {
                 // The exit code and output of ssh give the cause.
             }
-            return answer(process, minutes);
+            return awaitResult(process, minutes);
         }
     }
 
-    private static Answer answer(ChildProcess process, long minutes) throws IOException {
+    private static Answer awaitResult(ChildProcess process, long minutes) throws IOException {
         String text = new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8);
         int code = process.waitFor();
         if (process.timedOut()) {
@@ -95,8 +95,8 @@ public final class RemoteShell {
         }
         // standard error also has the banners and warnings of ssh, so it is shown only for a failure
         if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
-            String why = process.tail();
-            return new Answer(code, "ssh ended with code " + code + ": " + (why.isEmpty() ? "try it by hand" : why));
+            String stderrTail = process.tail();
+            return new Answer(code, "ssh ended with code " + code + ": " + (stderrTail.isEmpty() ? "try it by hand" : stderrTail));
         }
         return new Answer(code, text);
     }

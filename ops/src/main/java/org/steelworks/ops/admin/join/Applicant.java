@@ -25,10 +25,10 @@ public record Applicant(String name, String host, Integer port, Integer dataPort
         if (name != null) {
             return name;
         }
-        String own = Files.isReadable(KERNEL_HOST_NAME)
+        String hostName = Files.isReadable(KERNEL_HOST_NAME)
                 ? Files.readString(KERNEL_HOST_NAME).strip()
                 : InetAddress.getLocalHost().getHostName();
-        return own.toLowerCase(Locale.ROOT).replaceFirst("\\..*", "").replaceAll("[^a-z0-9]", "-");
+        return hostName.toLowerCase(Locale.ROOT).replaceFirst("\\..*", "").replaceAll("[^a-z0-9]", "-");
     }
 
     /** The node's folder. */
@@ -40,37 +40,37 @@ public record Applicant(String name, String host, Integer port, Integer dataPort
     static String routeTo(List<String> control) throws IOException {
         String failure = "";
         for (String address : control) {
-            String to = RegistryClient.host(address);
+            String controlHost = RegistryClient.host(address);
             try (DatagramChannel probe = DatagramChannel.open()) {
-                probe.connect(new InetSocketAddress(InetAddress.getByName(to), 1));
-                if (((InetSocketAddress) probe.getLocalAddress()).getAddress() instanceof Inet4Address own) {
-                    return own.getHostAddress();
+                probe.connect(new InetSocketAddress(InetAddress.getByName(controlHost), 1));
+                if (((InetSocketAddress) probe.getLocalAddress()).getAddress() instanceof Inet4Address localAddress) {
+                    return localAddress.getHostAddress();
                 }
-                failure = to + " is reached over IPv6, and nodes use IPv4 only";
+                failure = controlHost + " is reached over IPv6, and nodes use IPv4 only";
             } catch (IOException e) {
-                failure = to + ": " + Objects.toString(e.getMessage(), e.toString());
+                failure = controlHost + ": " + Objects.toString(e.getMessage(), e.toString());
             }
         }
         throw new IOException("this machine has no route to a control node (" + failure + ")");
     }
 
     /**
-     * Returns why other machines could not reach this one at the address {@code at}, or an empty string if they can.
+     * Returns why other machines could not reach this one at the address {@code address}, or an empty string if they can.
      */
-    String refusal(String at, List<String> control) throws IOException {
-        String unusable = HostRule.refusal(at);
+    String refusal(String address, List<String> control) throws IOException {
+        String unusable = HostRule.refusal(address);
         if (!unusable.isEmpty()) {
             return "--host " + unusable;
         }
         if (!bind.isEmpty()) {
             return "";
         }
-        HostPlace place = HostPlace.of(at);
-        String advice = ": give --host with an address of this machine (" + place.ownText() + "), or omit it";
-        if (!place.here()) {
-            return at + (place.known() ? " is not this machine" : " cannot be resolved here") + advice;
+        HostPlace location = HostPlace.of(address);
+        String advice = ": give --host with an address of this machine (" + location.localAddressesText() + "), or omit it";
+        if (!location.local()) {
+            return address + (location.resolved() ? " is not this machine" : " cannot be resolved here") + advice;
         }
-        return JoinBundle.loopback(at, control)
+        return JoinBundle.loopback(address, control)
                 .map(problem -> problem.reason() + advice)
                 .orElse("");
     }

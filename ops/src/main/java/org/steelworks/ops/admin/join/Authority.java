@@ -52,10 +52,10 @@ public final class Authority {
         /** @param chain the certificate chain, from the machine to the root */
         static Identity of(PrivateKey key, String dataKey, X509Certificate... chain)
                 throws GeneralSecurityException, IOException {
-            String password = Certificates.secret();
+            String password = Certificates.randomSecret();
             return new Identity(
                     Certificates.keyStore(NODE, key, password, chain),
-                    Certificates.bytes(Certificates.trusting(chain[chain.length - 1]), password),
+                    Certificates.bytes(Certificates.trustStore(chain[chain.length - 1]), password),
                     password,
                     dataKey,
                     chain[0].getNotAfter().toInstant());
@@ -74,17 +74,17 @@ public final class Authority {
                             + " or name another folder with --dir");
         }
         try {
-            KeyPair pair = Certificates.pair();
-            X509Certificate own =
+            KeyPair pair = Certificates.generateKeyPair();
+            X509Certificate root =
                     Certificates.root(new Issuer(Certificates.name("steelworks authority", List.of()), pair));
-            String password = Certificates.secret();
+            String password = Certificates.randomSecret();
             Secrets.makeFolder(folder);
             Secrets.write(folder.resolve(PASSWORD_FILE), password.getBytes(UTF_8));
-            String dataKey = Certificates.secret();
+            String dataKey = Certificates.randomSecret();
             storeDataKey(folder, dataKey);
             // Write the key store last, because its presence marks the authority as complete.
-            Secrets.write(file, Certificates.keyStore(CA, pair.getPrivate(), password, own));
-            return new Authority(pair.getPrivate(), own, dataKey);
+            Secrets.write(file, Certificates.keyStore(CA, pair.getPrivate(), password, root));
+            return new Authority(pair.getPrivate(), root, dataKey);
         } catch (GeneralSecurityException e) {
             throw new IOException("no key can be made: " + e.getMessage(), e);
         }
@@ -120,10 +120,10 @@ public final class Authority {
      */
     Authority renew(Path folder) throws IOException {
         try {
-            X509Certificate own = Certificates.root(issuer());
+            X509Certificate renewed = Certificates.root(issuer());
             String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();
-            Secrets.replace(folder.resolve(KEY_FILE), Certificates.keyStore(CA, key, password, own));
-            return new Authority(key, own, dataKey);
+            Secrets.replace(folder.resolve(KEY_FILE), Certificates.keyStore(CA, key, password, renewed));
+            return new Authority(key, renewed, dataKey);
         } catch (GeneralSecurityException e) {
             throw new IOException("the authority in " + folder + " cannot be renewed: " + e.getMessage(), e);
         }
@@ -149,10 +149,10 @@ public final class Authority {
     /** Signs a new key for a machine that others reach at {@code host}, a name or an address. */
     Identity issue(String name, String host) throws IOException {
         try {
-            KeyPair pair = Certificates.pair();
-            X509Certificate own = Certificates.machine(
+            KeyPair pair = Certificates.generateKeyPair();
+            X509Certificate machineCertificate = Certificates.machine(
                     issuer(), Certificates.name(name, List.of()), pair.getPublic(), host, Instant.now());
-            return Identity.of(pair.getPrivate(), dataKey, own, certificate);
+            return Identity.of(pair.getPrivate(), dataKey, machineCertificate, certificate);
         } catch (GeneralSecurityException e) {
             throw new IOException("no certificate for " + host + " can be made: " + e.getMessage(), e);
         }
@@ -161,10 +161,10 @@ public final class Authority {
     /** A key store with a new enrolment authority, with which a control node signs the certificates of invited machines. */
     byte[] enrolmentAuthority(String node, String password) throws IOException {
         try {
-            KeyPair pair = Certificates.pair();
-            X509Certificate own = Certificates.intermediate(
+            KeyPair pair = Certificates.generateKeyPair();
+            X509Certificate intermediate = Certificates.intermediate(
                     issuer(), Certificates.name(node, List.of(MachineCertificate.ENROLMENT_UNIT)), pair.getPublic());
-            return Certificates.keyStore(CA, pair.getPrivate(), password, own, certificate);
+            return Certificates.keyStore(CA, pair.getPrivate(), password, intermediate, certificate);
         } catch (GeneralSecurityException e) {
             throw new IOException("no enrolment authority for " + node + " can be made: " + e.getMessage(), e);
         }

@@ -5,7 +5,7 @@ import java.net.SocketException;
 /** Checks whether a node can listen at the address of {@code steel.node.bind}. */
 public final class BindAddress {
     /** Every interface of the machine. */
-    private static final String ALL = "0.0.0.0";
+    private static final String ALL_INTERFACES = "0.0.0.0";
 
     private BindAddress() {}
 
@@ -14,15 +14,15 @@ public final class BindAddress {
      * default and is always valid.
      */
     public static String refusal(String bind) throws SocketException {
-        if (bind.isEmpty() || bind.equals(ALL)) {
+        if (bind.isEmpty() || bind.equals(ALL_INTERFACES)) {
             return "";
         }
-        HostPlace place = HostPlace.of(bind);
+        HostPlace location = HostPlace.of(bind);
         String unusable = HostRule.refusal(bind);
-        if (!unusable.isEmpty() || place.here()) {
+        if (!unusable.isEmpty() || location.local()) {
             return unusable;
         }
-        return "'" + bind + "' is not an address of this machine, which has " + place.ownText()
-                + ": give one of its addresses, or " + ALL + " for all";
+        return "'" + bind + "' is not an address of this machine, which has " + location.localAddressesText()
+                + ": give one of its addresses, or " + ALL_INTERFACES + " for all";
     }
 }

@@ -44,7 +44,7 @@ final class Certificates {
     private static final String SIGNATURE = "SHA256withECDSA";
     private static final int SECRET_BYTES = 24;
     private static final int SERIAL_BITS = 120;
-    private static final long DAYS = 3650;
+    private static final long VALIDITY_DAYS = 3650;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private Certificates() {}
@@ -59,48 +59,48 @@ final class Certificates {
     }
 
     /** The self-signed certificate of a cluster's authority. */
-    static X509Certificate root(Issuer own) throws GeneralSecurityException, IOException {
-        return authority(own, own.name(), own.keys().getPublic(), new BasicConstraints(true));
+    static X509Certificate root(Issuer issuer) throws GeneralSecurityException, IOException {
+        return authority(issuer, issuer.name(), issuer.keys().getPublic(), new BasicConstraints(true));
     }
 
     /** The certificate of an authority that can sign machines' certificates, but no further authority. */
-    static X509Certificate intermediate(Issuer by, X500Name subject, PublicKey key)
+    static X509Certificate intermediate(Issuer issuer, X500Name subject, PublicKey key)
             throws GeneralSecurityException, IOException {
-        return authority(by, subject, key, new BasicConstraints(0));
+        return authority(issuer, subject, key, new BasicConstraints(0));
     }
 
-    private static X509Certificate authority(Issuer by, X500Name subject, PublicKey key, BasicConstraints constraints)
+    private static X509Certificate authority(Issuer issuer, X500Name subject, PublicKey key, BasicConstraints constraints)
             throws GeneralSecurityException, IOException {
-        JcaX509v3CertificateBuilder builder = builder(by, subject, key, Instant.now());
+        JcaX509v3CertificateBuilder builder = builder(issuer, subject, key, Instant.now());
         builder.addExtension(Extension.basicConstraints, true, constraints);
         builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-        return signed(builder, by);
+        return signed(builder, issuer);
     }
 
     /** The certificate of a machine that others reach at {@code host}, a name or an address. */
-    static X509Certificate machine(Issuer by, X500Name subject, PublicKey key, String host, Instant issued)
+    static X509Certificate machine(Issuer issuer, X500Name subject, PublicKey key, String host, Instant issued)
             throws GeneralSecurityException, IOException {
-        JcaX509v3CertificateBuilder builder = builder(by, subject, key, issued);
+        JcaX509v3CertificateBuilder builder = builder(issuer, subject, key, issued);
         builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
         builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
         // a node both accepts and opens connections
         KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
         builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
-        boolean address = host.matches("[0-9.]+") || host.contains(":");
+        boolean isIpAddress = host.matches("[0-9.]+") || host.contains(":");
         builder.addExtension(
                 Extension.subjectAlternativeName,
                 false,
-                new GeneralNames(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host)));
-        return signed(builder, by);
+                new GeneralNames(new GeneralName(isIpAddress ? GeneralName.iPAddress : GeneralName.dNSName, host)));
+        return signed(builder, issuer);
     }
 
-    private static JcaX509v3CertificateBuilder builder(Issuer by, X500Name subject, PublicKey key, Instant issued)
+    private static JcaX509v3CertificateBuilder builder(Issuer issuer, X500Name subject, PublicKey key, Instant issued)
             throws GeneralSecurityException, IOException {
         JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
-                by.name(),
+                issuer.name(),
                 new BigInteger(SERIAL_BITS, RANDOM),
                 Date.from(issued.minus(MachineCertificate.BACKDATED)),
-                Date.from(issued.plus(DAYS, ChronoUnit.DAYS)),
+                Date.from(issued.plus(VALIDITY_DAYS, ChronoUnit.DAYS)),
                 subject,
                 key);
         JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
@@ -108,16 +108,16 @@ final class Certificates {
         builder.addExtension(
                 Extension.authorityKeyIdentifier,
                 false,
-                identifiers.createAuthorityKeyIdentifier(by.keys().getPublic()));
+                identifiers.createAuthorityKeyIdentifier(issuer.keys().getPublic()));
         return builder;
     }
 
-    private static X509Certificate signed(JcaX509v3CertificateBuilder builder, Issuer by)
+    private static X509Certificate signed(JcaX509v3CertificateBuilder builder, Issuer issuer)
             throws GeneralSecurityException {
         try {
             return new JcaX509CertificateConverter()
                     .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE)
-                            .build(by.keys().getPrivate())));
+                            .build(issuer.keys().getPrivate())));
         } catch (OperatorCreationException e) {
             throw new GeneralSecurityException(e.getMessage(), e);
         }
@@ -135,7 +135,7 @@ final class Certificates {
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded));
     }
 
-    static KeyPair pair() throws GeneralSecurityException {
+    static KeyPair generateKeyPair() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"), RANDOM);
         return generator.generateKeyPair();
@@ -168,7 +168,7 @@ final class Certificates {
     }
 
     /** A key store that trusts one authority. */
-    static KeyStore trusting(X509Certificate authority) throws GeneralSecurityException, IOException {
+    static KeyStore trustStore(X509Certificate authority) throws GeneralSecurityException, IOException {
         KeyStore store = emptyStore();
         store.setCertificateEntry(Authority.CA, authority);
         return store;
@@ -193,7 +193,7 @@ final class Certificates {
     }
 
     /** Generates a secret of 32 random URL-safe characters. */
-    static String secret() {
+    static String randomSecret() {
         byte[] random = new byte[SECRET_BYTES];
         RANDOM.nextBytes(random);
         return Base64.getUrlEncoder().withoutPadding().encodeToString(random);

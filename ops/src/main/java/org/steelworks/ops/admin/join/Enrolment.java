@@ -24,7 +24,7 @@ import org.steelworks.ops.admin.join.RegistryProtocol.Usable;
 /** Exchanges an invitation for this machine's join file, and stores that in the node's folder. Blocking. */
 public final class Enrolment {
     /** The name of the join file in the node's folder. */
-    public static final String FILE = "enrolled" + JoinBundle.ENDING;
+    public static final String FILE = "enrolled" + JoinBundle.EXTENSION;
 
     /**
      * Holds the key pair of a request that has no reply yet. A retry sends the same key, so it does not consume another
@@ -32,17 +32,17 @@ public final class Enrolment {
      */
     static final String PENDING_FILE = "enrolment.key";
 
-    private static final int PORT = 7701;
-    private static final int DATA_PORT = 7710;
+    private static final int DEFAULT_PORT = 7701;
+    private static final int DEFAULT_DATA_PORT = 7710;
 
     private final Invitation invitation;
     private final X509Certificate root;
     private final RegistryClient client;
     private final Path folder;
     /** Null if the folder has no valid enrolment. */
-    private final JoinBundle earlier;
+    private final JoinBundle previousBundle;
     /** Why the enrolment in the folder is no longer valid, or empty. */
-    private final String revoked;
+    private final String revocationReason;
 
     private final String name;
     private final String host;
@@ -66,8 +66,8 @@ public final class Enrolment {
         }
         this.folder = applicant.folder();
         JoinBundle stored = stored(applicant);
-        this.revoked = stored == null ? "" : revocation(stored);
-        this.earlier = revoked.isEmpty() ? stored : null;
+        this.revocationReason = stored == null ? "" : revocation(stored);
+        this.previousBundle = revocationReason.isEmpty() ? stored : null;
         this.name = stored == null ? applicant.nameOrDefault() : stored.node();
         if (applicant.host() != null) {
             this.host = applicant.host();
@@ -77,9 +77,9 @@ public final class Enrolment {
         } else {
             this.host = Applicant.routeTo(invitation.control());
         }
-        this.port = Objects.requireNonNullElse(applicant.port(), stored == null ? PORT : stored.port());
+        this.port = Objects.requireNonNullElse(applicant.port(), stored == null ? DEFAULT_PORT : stored.port());
         this.dataPort =
-                Objects.requireNonNullElse(applicant.dataPort(), stored == null ? DATA_PORT : stored.dataPort());
+                Objects.requireNonNullElse(applicant.dataPort(), stored == null ? DEFAULT_DATA_PORT : stored.dataPort());
         String refusal = applicant.refusal(host, invitation.control());
         if (!refusal.isEmpty()) {
             throw new IOException(refusal);
@@ -130,14 +130,14 @@ public final class Enrolment {
 
     /** The join file of an earlier enrolment that is still good for this address. */
     public Optional<JoinBundle> existing() {
-        return Optional.ofNullable(earlier)
+        return Optional.ofNullable(previousBundle)
                 .filter(bundle -> bundle.host().equals(host))
                 .map(bundle -> bundle.withPorts(port, dataPort));
     }
 
     /** Whether the machine has a key that may already have consumed a use of the invitation. */
     public boolean hasKey() {
-        return earlier != null || Files.exists(folder.resolve(PENDING_FILE));
+        return previousBundle != null || Files.exists(folder.resolve(PENDING_FILE));
     }
 
     /**
@@ -149,7 +149,7 @@ public final class Enrolment {
         // Run the checks that need no control node first.
         String refusal = EnrolmentRule.refusal(Registry.EMPTY, invitation.terms(), name, Set.of(), Instant.now());
         if (!refusal.isEmpty()) {
-            throw new Refusal(revoked.isEmpty() ? refusal : revoked + "; " + refusal);
+            throw new Refusal(revocationReason.isEmpty() ? refusal : revocationReason + "; " + refusal);
         }
         return client.ask(new Check(invitation, name, host), Usable.class).usesLeft();
     }
@@ -173,19 +173,19 @@ public final class Enrolment {
     }
 
     private JoinBundle enrol() throws IOException, GeneralSecurityException {
-        boolean fresh = !hasKey();
+        boolean firstAttempt = !hasKey();
         boolean hadFolder = Files.isDirectory(folder);
-        if (fresh) {
+        if (firstAttempt) {
             check();
         }
-        KeyPair pair = earlier == null ? pendingKey() : JoinKeys.of(earlier).pair();
+        KeyPair pair = previousBundle == null ? pendingKey() : JoinKeys.of(previousBundle).pair();
         byte[] proof = Certificates.sign(pair.getPrivate(), Enrol.claim(name, host));
         Enrolled answer;
         try {
             answer = client.ask(
                     new Enrol(invitation, name, host, pair.getPublic().getEncoded(), proof), Enrolled.class);
         } catch (Refusal e) {
-            if (fresh) {
+            if (firstAttempt) {
                 Files.delete(folder.resolve(PENDING_FILE));
                 if (!hadFolder) {
                     Files.delete(folder);
@@ -208,7 +208,7 @@ public final class Enrolment {
     private KeyPair pendingKey() throws IOException, GeneralSecurityException {
         Path file = folder.resolve(PENDING_FILE);
         if (!Files.exists(file)) {
-            KeyPair pair = Certificates.pair();
+            KeyPair pair = Certificates.generateKeyPair();
             Secrets.makeFolder(folder);
             Secrets.replace(
                     file,

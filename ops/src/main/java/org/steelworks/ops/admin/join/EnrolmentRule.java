@@ -8,7 +8,7 @@ public final class EnrolmentRule {
     /** The regular expression for machine names. */
     public static final String NAME = "[a-z0-9-]{1,64}";
 
-    private static final String NEW_ONE = ": make a new one with steel cert invite";
+    private static final String NEW_INVITATION_HINT = ": make a new one with steel cert invite";
 
     private EnrolmentRule() {}
 
@@ -20,17 +20,17 @@ public final class EnrolmentRule {
     static String refusal(Registry registry, Invitation.Terms terms, String name, Set<String> members, Instant now) {
         String invitation = "the invitation " + terms.id();
         if (registry.revokedInvitations().contains(terms.id())) {
-            return invitation + " was revoked" + NEW_ONE;
+            return invitation + " was revoked" + NEW_INVITATION_HINT;
         }
         if (now.isAfter(terms.expires())) {
-            return invitation + " expired at " + terms.expires() + NEW_ONE;
+            return invitation + " expired at " + terms.expires() + NEW_INVITATION_HINT;
         }
-        Instant revoked = registry.revoked().times().get(name);
-        if (revoked != null && !terms.made().isAfter(revoked)) {
-            return name + " was revoked at " + revoked + ", and " + invitation + " is older than that" + NEW_ONE;
+        Instant revokedAt = registry.revoked().times().get(name);
+        if (revokedAt != null && !terms.made().isAfter(revokedAt)) {
+            return name + " was revoked at " + revokedAt + ", and " + invitation + " is older than that" + NEW_INVITATION_HINT;
         }
         if (registry.uses().getOrDefault(terms.id(), 0) >= terms.uses()) {
-            return invitation + " is used up (--uses " + terms.uses() + ")" + NEW_ONE;
+            return invitation + " is used up (--uses " + terms.uses() + ")" + NEW_INVITATION_HINT;
         }
         if (terms.reserved().contains(name)
                 || registry.enrolled().containsKey(name)

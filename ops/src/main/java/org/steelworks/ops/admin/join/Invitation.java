@@ -25,13 +25,13 @@ import java.util.UUID;
  * @param invitation the {@link Terms} as JSON, exactly as they were signed
  */
 public record Invitation(int format, List<String> control, byte[] authority, String invitation, byte[] signature) {
-    public static final String ENDING = ".invite";
+    public static final String EXTENSION = ".invite";
 
     /** The regular expression for invitation ids. */
     public static final String ID = "[0-9a-f]{12}";
 
     private static final int FORMAT = 1;
-    private static final long MOST_BYTES = 1 << 20;
+    private static final long MAX_BYTES = 1 << 20;
     private static final int ID_LENGTH = 13;
 
     /**
@@ -43,7 +43,7 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
             String id, int uses, Instant made, Instant expires, List<String> roles, List<String> reserved) {}
 
     /** Signs an invitation with the authority in a folder. */
-    public static Invitation issue(Path folder, int uses, Duration life, List<String> roles) throws IOException {
+    public static Invitation issue(Path folder, int uses, Duration lifetime, List<String> roles) throws IOException {
         Authority authority = Authority.open(folder);
         List<String> reserved = new ArrayList<>();
         for (Path file : Renewal.joinFiles(folder)) {
@@ -56,7 +56,7 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
         }
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         String id = UUID.randomUUID().toString().substring(0, ID_LENGTH).replace("-", "");
-        String terms = JSON.writeValueAsString(new Terms(id, uses, now, now.plus(life), roles, reserved));
+        String terms = JSON.writeValueAsString(new Terms(id, uses, now, now.plus(lifetime), roles, reserved));
         try {
             return new Invitation(
                     FORMAT,
@@ -72,23 +72,23 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
     /** Reads a file; empty if it is not an invitation. */
     public static Optional<Invitation> read(Path file) throws IOException {
         if (!Files.isRegularFile(file)
-                || Files.size(file) > MOST_BYTES
+                || Files.size(file) > MAX_BYTES
                 || !new String(Files.readAllBytes(file), UTF_8).matches("(?s).*\"invitation\"\\s*:.*")) {
             return Optional.empty();
         }
         String damaged = file + " is a damaged invitation: copy it again, or make a new one with steel cert invite";
         try {
-            Invitation read = JSON.readValue(file.toFile(), Invitation.class);
-            if (read == null
-                    || read.format() != FORMAT
-                    || read.authority() == null
-                    || read.control() == null
-                    || read.control().isEmpty()
-                    || !read.control().stream().allMatch(address -> address != null && address.matches(".+:[0-9]{1,5}"))
-                    || !read.signedBy(read.root())) {
+            Invitation parsed = JSON.readValue(file.toFile(), Invitation.class);
+            if (parsed == null
+                    || parsed.format() != FORMAT
+                    || parsed.authority() == null
+                    || parsed.control() == null
+                    || parsed.control().isEmpty()
+                    || !parsed.control().stream().allMatch(address -> address != null && address.matches(".+:[0-9]{1,5}"))
+                    || !parsed.signedBy(parsed.root())) {
                 throw new IOException(damaged);
             }
-            return Optional.of(read);
+            return Optional.of(parsed);
         } catch (JsonProcessingException | GeneralSecurityException e) {
             throw new IOException(damaged, e);
         }

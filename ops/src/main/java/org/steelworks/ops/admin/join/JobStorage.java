@@ -52,22 +52,22 @@ public record JobStorage(
         try {
             uri = new URI(database);
         } catch (URISyntaxException e) {
-            throw refused("is malformed: " + e.getReason());
+            throw invalidAddress("is malformed: " + e.getReason());
         }
         if (!"postgresql".equals(uri.getScheme()) && !"postgres".equals(uri.getScheme())) {
-            throw refused("is not a PostgreSQL address");
+            throw invalidAddress("is not a PostgreSQL address");
         }
         // URI does not split an authority that has several hosts
         Matcher authority = AUTHORITY.matcher(Objects.toString(uri.getRawAuthority(), ""));
         if (!authority.matches() || uri.getPath().length() < 2) {
-            throw refused("lacks a host, a user or a database");
+            throw invalidAddress("lacks a host, a user or a database");
         }
         String hosts = authority.group("hosts");
-        String given = authority.group("password");
+        String encodedPassword = authority.group("password");
         return new JobStorage(
                 JDBC + "//" + hosts + uri.getRawPath() + query(uri.getRawQuery(), hosts.contains(",")),
                 decoded(authority.group("user")),
-                given == null ? password : decoded(given),
+                encodedPassword == null ? password : decoded(encodedPassword),
                 folder,
                 copies);
     }
@@ -85,7 +85,7 @@ public record JobStorage(
             } else if (parameter.matches(".*=(any|read-write|primary)")) {
                 primary = true;
             } else {
-                throw refused(
+                throw invalidAddress(
                         "has a target_session_attrs other than read-write, primary or any, and jobs must be written");
             }
         }
@@ -101,9 +101,9 @@ public record JobStorage(
     }
 
     /** The message omits the address, because it may contain a password. */
-    private static IllegalArgumentException refused(String why) {
+    private static IllegalArgumentException invalidAddress(String reason) {
         return new IllegalArgumentException(
-                "the address of the database " + why + "; the format is postgresql://USER:PASSWORD@HOST:5432/DATABASE");
+                "the address of the database " + reason + "; the format is postgresql://USER:PASSWORD@HOST:5432/DATABASE");
     }
 
     /** Omits secrets. */

@@ -54,14 +54,14 @@ public record JoinBundle(
     public static final String AUTHORITY_FILE = "ca.pem";
 
     /** The file extension of join files. */
-    public static final String ENDING = ".join";
+    public static final String EXTENSION = ".join";
 
     /** The file in the node's folder with the data keys, one per line. */
     static final String DATA_KEY_FILE = "data.key";
 
     private static final int FORMAT = 1;
     /** The maximum size of a join file. */
-    private static final long MOST_BYTES = 1 << 20;
+    private static final long MAX_BYTES = 1 << 20;
 
     /** Omits secrets. */
     @Override
@@ -144,7 +144,7 @@ public record JoinBundle(
     public static JoinBundle read(Path file) throws IOException {
         JoinBundle bundle;
         try {
-            if (Files.size(file) > MOST_BYTES) {
+            if (Files.size(file) > MAX_BYTES) {
                 throw new IOException(file + " is not a join file from steel cert node: it is too large");
             }
             bundle = JSON.readValue(file.toFile(), JoinBundle.class);
@@ -183,12 +183,12 @@ public record JoinBundle(
             // With a bind address, the host need not be local. It only has to route here from other machines.
             return "";
         }
-        HostPlace place = HostPlace.of(host);
-        if (!place.known()) {
+        HostPlace location = HostPlace.of(host);
+        if (!location.resolved()) {
             return "it is for the machine " + host + ", a name that cannot be resolved here";
         }
-        if (!place.here()) {
-            return "it is for the machine at " + host + ", and this one has " + place.ownText()
+        if (!location.local()) {
+            return "it is for the machine at " + host + ", and this one has " + location.localAddressesText()
                     + ": make one for it with steel cert node NAME --host ADDRESS, or add --bind 0.0.0.0 if " + host
                     + " is translated to this machine";
         }
@@ -204,15 +204,15 @@ public record JoinBundle(
     }
 
     static Optional<LoopbackRule.Problem> loopback(String host, List<String> control) throws IOException {
-        HostPlace place = HostPlace.of(host);
-        if (!place.loopback()) {
+        HostPlace location = HostPlace.of(host);
+        if (!location.loopback()) {
             return Optional.empty();
         }
         List<HostPlace> controls = new ArrayList<>();
         for (String address : control) {
             controls.add(HostPlace.of(address.substring(0, address.lastIndexOf(':'))));
         }
-        return LoopbackRule.decide(host, place, controls);
+        return LoopbackRule.decide(host, location, controls);
     }
 
     /**
@@ -224,21 +224,21 @@ public record JoinBundle(
     public Path unpack(Path dir, int workers, boolean https) throws IOException {
         Path folder = dir.toAbsolutePath().normalize();
         Secrets.makeFolder(folder);
-        Path keys = folder.resolve("key.p12");
-        Path trust = folder.resolve("trust.p12");
-        Path secret = folder.resolve("password");
-        Path data = folder.resolve(DATA_KEY_FILE);
+        Path keyStoreFile = folder.resolve("key.p12");
+        Path trustStoreFile = folder.resolve("trust.p12");
+        Path passwordFile = folder.resolve("password");
+        Path dataKeyFile = folder.resolve(DATA_KEY_FILE);
         // The cluster may have rotated the data key since this file was made.
-        if (!Files.exists(data) || !sameCluster(folder.resolve(AUTHORITY_FILE))) {
+        if (!Files.exists(dataKeyFile) || !sameCluster(folder.resolve(AUTHORITY_FILE))) {
             Files.deleteIfExists(folder.resolve(Revocations.FILE));
-            Secrets.replace(data, dataKey.getBytes(StandardCharsets.UTF_8));
+            Secrets.replace(dataKeyFile, dataKey.getBytes(StandardCharsets.UTF_8));
         }
-        Secrets.write(keys, keyStore);
-        Secrets.write(trust, trustStore);
-        Secrets.write(secret, password.getBytes(StandardCharsets.UTF_8));
+        Secrets.write(keyStoreFile, keyStore);
+        Secrets.write(trustStoreFile, trustStore);
+        Secrets.write(passwordFile, password.getBytes(StandardCharsets.UTF_8));
         Files.writeString(folder.resolve(AUTHORITY_FILE), JoinKeys.of(this).authority());
         String tls = "tls { host = %s, key-store = %s, password-file = %s }"
-                .formatted(quoted(host), quoted(keys.toString()), quoted(secret.toString()));
+                .formatted(quoted(host), quoted(keyStoreFile.toString()), quoted(passwordFile.toString()));
         String text =
                 """
                 # Written by steel node --join; it is written anew each time.
@@ -263,10 +263,10 @@ public record JoinBundle(
                                 list(roles),
                                 list(control),
                                 control.size(),
-                                quoted(keys.toString()),
-                                quoted(trust.toString()),
-                                quoted(secret.toString()),
-                                quoted(data.toString()),
+                                quoted(keyStoreFile.toString()),
+                                quoted(trustStoreFile.toString()),
+                                quoted(passwordFile.toString()),
+                                quoted(dataKeyFile.toString()),
                                 workers,
                                 https ? tls : "",
                                 jobs == null ? "" : jobs(folder));
@@ -286,15 +286,15 @@ public record JoinBundle(
     }
 
     private String jobs(Path folder) throws IOException {
-        Path secret = folder.resolve("database-password");
-        Secrets.write(secret, jobs.password().getBytes(StandardCharsets.UTF_8));
+        Path passwordFile = folder.resolve("database-password");
+        Secrets.write(passwordFile, jobs.password().getBytes(StandardCharsets.UTF_8));
         return "jobs { dir = %s, copies = %s, database { kind = postgresql, url = %s, user = %s, password-file = %s } }"
                 .formatted(
                         quoted(jobs.dir()),
                         jobs.copies(),
                         quoted(jobs.url()),
                         quoted(jobs.user()),
-                        quoted(secret.toString()));
+                        quoted(passwordFile.toString()));
     }
 
     private static String list(List<String> values) {

@@ -18,7 +18,7 @@ import org.steelworks.core.node.MachineCertificate;
 /** The key, certificate and trusted authority from a join file. */
 public final class JoinKeys {
     private static final String ALGORITHM = "PKIX";
-    private static final int LINE = 64;
+    private static final int PEM_LINE_LENGTH = 64;
 
     private final X509Certificate certificate;
     private final PrivateKey key;
@@ -36,14 +36,14 @@ public final class JoinKeys {
     public static JoinKeys of(JoinBundle bundle) throws IOException {
         try {
             char[] password = bundle.password().toCharArray();
-            KeyStore own = Certificates.load(bundle.keyStore(), bundle.password());
+            KeyStore keyStore = Certificates.load(bundle.keyStore(), bundle.password());
             KeyManagerFactory keys = KeyManagerFactory.getInstance(ALGORITHM);
-            keys.init(own, password);
+            keys.init(keyStore, password);
             X509Certificate authority = (X509Certificate)
                     Certificates.load(bundle.trustStore(), bundle.password()).getCertificate(Authority.CA);
             return new JoinKeys(
-                    (X509Certificate) own.getCertificate(Authority.NODE),
-                    (PrivateKey) own.getKey(Authority.NODE, password),
+                    (X509Certificate) keyStore.getCertificate(Authority.NODE),
+                    (PrivateKey) keyStore.getKey(Authority.NODE, password),
                     authority,
                     context(keys.getKeyManagers(), authority));
         } catch (GeneralSecurityException e) {
@@ -58,10 +58,10 @@ public final class JoinKeys {
 
     private static SSLContext context(KeyManager[] keys, X509Certificate authority)
             throws GeneralSecurityException, IOException {
-        TrustManagerFactory trusted = TrustManagerFactory.getInstance(ALGORITHM);
-        trusted.init(Certificates.trusting(authority));
+        TrustManagerFactory trustManagers = TrustManagerFactory.getInstance(ALGORITHM);
+        trustManagers.init(Certificates.trustStore(authority));
         SSLContext context = SSLContext.getInstance("TLSv1.3");
-        context.init(keys, trusted.getTrustManagers(), null);
+        context.init(keys, trustManagers.getTrustManagers(), null);
         return context;
     }
 
@@ -79,7 +79,7 @@ public final class JoinKeys {
     String authority() throws IOException {
         try {
             return "-----BEGIN CERTIFICATE-----\n"
-                    + Base64.getMimeEncoder(LINE, new byte[] {'\n'}).encodeToString(authority.getEncoded())
+                    + Base64.getMimeEncoder(PEM_LINE_LENGTH, new byte[] {'\n'}).encodeToString(authority.getEncoded())
                     + "\n-----END CERTIFICATE-----\n";
         } catch (CertificateEncodingException e) {
             throw new IOException("the authority's certificate cannot be written: " + e.getMessage(), e);

@@ -8,7 +8,7 @@ import java.util.Optional;
  * own name to 127.0.1.1.
  */
 public final class LoopbackRule {
-    private static final String MEANT_AS_LOOPBACK = "(?i)[0-9.]+|localhost(\\..*)?|.*\\.localhost";
+    private static final String EXPLICIT_LOOPBACK = "(?i)[0-9.]+|localhost(\\..*)?|.*\\.localhost";
 
     private LoopbackRule() {}
 
@@ -28,18 +28,18 @@ public final class LoopbackRule {
      *
      * @param controls the locations of the control nodes
      */
-    static Optional<Problem> decide(String host, HostPlace place, List<HostPlace> controls) {
-        boolean fatal = controls.stream().anyMatch(control -> control.known() && !control.here());
-        boolean meant = host.matches(MEANT_AS_LOOPBACK);
-        if (meant && !fatal) {
+    static Optional<Problem> decide(String host, HostPlace location, List<HostPlace> controls) {
+        boolean fatal = controls.stream().anyMatch(control -> control.resolved() && !control.local());
+        boolean explicitLoopback = host.matches(EXPLICIT_LOOPBACK);
+        if (explicitLoopback && !fatal) {
             return Optional.empty();
         }
         String reason = host + " resolves to a loopback address here, so "
                 + (fatal
                         ? "control nodes on other machines cannot reach this node"
                         : "no other machine can reach this node");
-        String advice = (meant ? "" : "map the name to this machine's network address in /etc/hosts, or ")
-                + "make the join file with --host ADDRESS (this machine has " + place.ownText() + ")";
+        String advice = (explicitLoopback ? "" : "map the name to this machine's network address in /etc/hosts, or ")
+                + "make the join file with --host ADDRESS (this machine has " + location.localAddressesText() + ")";
         return Optional.of(new Problem(fatal, reason, advice));
     }
 }

@@ -56,15 +56,15 @@ final class Registrar {
     /** The maximum age of a cached shared registry. An older copy may lack a revocation, so it is not served. */
     private static final long STALE_NS = TimeUnit.SECONDS.toNanos(10);
     /** The limit for optimistic update attempts. An attempt fails only if another control node's update succeeded. */
-    private static final int ATTEMPTS = 100;
+    private static final int MAX_ATTEMPTS = 100;
 
-    private final JoinBundle own;
+    private final JoinBundle bundle;
     private final X509Certificate root;
     private final RegistryDatabase database;
     private final Supplier<Map<String, Boolean>> members;
-    private final Map<String, Long> stored = new ConcurrentHashMap<>();
+    private final Map<String, Long> storedVersions = new ConcurrentHashMap<>();
     private volatile Registry registry;
-    private volatile long readNs;
+    private volatile long lastReadNs;
 
     @FunctionalInterface
     private interface Change {
@@ -73,8 +73,8 @@ final class Registrar {
     }
 
     /** @param members the names of the cluster's members, and whether each is a control node */
-    Registrar(JoinBundle own, X509Certificate root, RegistryDatabase database, Supplier<Map<String, Boolean>> members) {
-        this.own = own;
+    Registrar(JoinBundle bundle, X509Certificate root, RegistryDatabase database, Supplier<Map<String, Boolean>> members) {
+        this.bundle = bundle;
         this.root = root;
         this.database = database;
         this.members = members;
@@ -85,17 +85,17 @@ final class Registrar {
         if (registry == null || database.shared()) {
             change(same -> same);
         }
-        stored.put(own.node(), version);
+        storedVersions.put(bundle.node(), version);
         return current(registry);
     }
 
-    Answer answer(Request request, Optional<MachineCertificate> peer, InetAddress from) {
+    Answer answer(Request request, Optional<MachineCertificate> peer, InetAddress peerAddress) {
         try {
             if (request instanceof Check check) {
-                return check(check, from);
+                return check(check, peerAddress);
             }
             if (request instanceof Enrol enrol) {
-                return enrol(enrol, from);
+                return enrol(enrol, peerAddress);
             }
             MachineCertificate certificate = peer.orElseThrow(() -> new Refusal("this request needs a certificate"));
             return request instanceof Fetch fetch ? fetch(fetch, certificate) : administer(request, certificate);
@@ -108,16 +108,16 @@ final class Registrar {
         }
     }
 
-    private Usable check(Check check, InetAddress from) throws IOException, GeneralSecurityException {
-        Invitation.Terms terms = terms(check.invitation(), check.name(), check.host(), from);
-        Registry now = change(same -> same);
-        refuse(EnrolmentRule.refusal(now, terms, check.name(), members.get().keySet(), Instant.now()));
-        return new Usable(terms.uses() - now.uses().getOrDefault(terms.id(), 0));
+    private Usable check(Check check, InetAddress peerAddress) throws IOException, GeneralSecurityException {
+        Invitation.Terms terms = terms(check.invitation(), check.name(), check.host(), peerAddress);
+        Registry snapshot = change(same -> same);
+        throwIfRefused(EnrolmentRule.refusal(snapshot, terms, check.name(), members.get().keySet(), Instant.now()));
+        return new Usable(terms.uses() - snapshot.uses().getOrDefault(terms.id(), 0));
     }
 
-    private Enrolled enrol(Enrol enrol, InetAddress from) throws IOException, GeneralSecurityException {
+    private Enrolled enrol(Enrol enrol, InetAddress peerAddress) throws IOException, GeneralSecurityException {
         String name = enrol.name();
-        Invitation.Terms terms = terms(enrol.invitation(), name, enrol.host(), from);
+        Invitation.Terms terms = terms(enrol.invitation(), name, enrol.host(), peerAddress);
         if (enrol.key() == null || enrol.proof() == null) {
             throw new Refusal("the request has no key");
         }
@@ -133,19 +133,19 @@ final class Registrar {
                 return before;
             }
             Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-            refuse(EnrolmentRule.refusal(before, terms, name, members.get().keySet(), now));
+            throwIfRefused(EnrolmentRule.refusal(before, terms, name, members.get().keySet(), now));
             // The invitation is newer than any revocation of the name, so this time is too, even if the local clock is
             // slow.
             Instant issued = now.isAfter(terms.made()) ? now : terms.made();
             return before.enrol(name, new Registry.Machine(encoded, terms.id(), terms.roles(), issued));
         });
         Registry.Machine machine = after.enrolled().get(name);
-        KeyStore store = Certificates.load(own.enrolmentKey(), own.password());
+        KeyStore store = Certificates.load(bundle.enrolmentKey(), bundle.password());
         X509Certificate issuer = (X509Certificate) store.getCertificate(Authority.CA);
-        PrivateKey signing =
-                (PrivateKey) store.getKey(Authority.CA, own.password().toCharArray());
+        PrivateKey signingKey =
+                (PrivateKey) store.getKey(Authority.CA, bundle.password().toCharArray());
         X509Certificate certificate = Certificates.machine(
-                Certificates.Issuer.of(issuer, signing),
+                Certificates.Issuer.of(issuer, signingKey),
                 Certificates.name(name, machine.roles()),
                 key,
                 enrol.host(),
@@ -159,7 +159,7 @@ final class Registrar {
     }
 
     /** The terms of an invitation, after the checks that need no registry. */
-    private Invitation.Terms terms(Invitation invitation, String name, String host, InetAddress from)
+    private Invitation.Terms terms(Invitation invitation, String name, String host, InetAddress peerAddress)
             throws IOException, GeneralSecurityException {
         if (invitation == null || !invitation.signedBy(root)) {
             throw new Refusal("the invitation belongs to another cluster, or was edited");
@@ -172,37 +172,37 @@ final class Registrar {
                 || !HostRule.refusal(host).isEmpty()) {
             throw new Refusal("the host must be a host name or an IPv4 address");
         }
-        if (own.control().stream().map(RegistryClient::host).anyMatch(host::equalsIgnoreCase) && !isAt(host, from)) {
+        if (bundle.control().stream().map(RegistryClient::host).anyMatch(host::equalsIgnoreCase) && !isAt(host, peerAddress)) {
             throw new Refusal(host + " is the address of a control node, and the request came from "
-                    + from.getHostAddress() + ": give this machine's own address with --host");
+                    + peerAddress.getHostAddress() + ": give this machine's own address with --host");
         }
-        if (own.enrolmentKey() == null) {
+        if (bundle.enrolmentKey() == null) {
             throw new IOException(
                     "its join file has no enrolment key (run steel cert renew, and restart it with its" + " new file)");
         }
         return invitation.terms();
     }
 
-    private static boolean isAt(String host, InetAddress from) throws UnknownHostException {
-        return from.isLoopbackAddress() || InetAddress.getByName(host).equals(from);
+    private static boolean isAt(String host, InetAddress peerAddress) throws UnknownHostException {
+        return peerAddress.isLoopbackAddress() || InetAddress.getByName(host).equals(peerAddress);
     }
 
     private Current fetch(Fetch fetch, MachineCertificate peer) throws IOException {
-        Registry now = registry;
-        if (now == null || (database.shared() && System.nanoTime() - readNs > STALE_NS)) {
+        Registry snapshot = registry;
+        if (snapshot == null || (database.shared() && System.nanoTime() - lastReadNs > STALE_NS)) {
             throw new IOException("its database does not answer");
         }
         if (!peer.enrolled()
-                && !now.named().contains(peer.name())
-                && now.revoked().refusal(peer).isEmpty()) {
-            now = change(before -> {
-                refuse(before.revoked().refusal(peer));
+                && !snapshot.named().contains(peer.name())
+                && snapshot.revoked().refusal(peer).isEmpty()) {
+            snapshot = change(before -> {
+                throwIfRefused(before.revoked().refusal(peer));
                 return before.named().contains(peer.name()) ? before : before.name(peer.name());
             });
         }
-        refuse(now.revoked().refusal(peer));
-        stored.put(peer.name(), fetch.stored());
-        return current(now);
+        throwIfRefused(snapshot.revoked().refusal(peer));
+        storedVersions.put(peer.name(), fetch.stored());
+        return current(snapshot);
     }
 
     private Progress administer(Request request, MachineCertificate peer) throws IOException {
@@ -228,17 +228,17 @@ final class Registrar {
             });
         }
         Set<String> names = members.get().keySet();
-        stored.keySet().retainAll(names);
-        return new Progress(current(after), names, Map.copyOf(stored), invitation);
+        storedVersions.keySet().retainAll(names);
+        return new Progress(current(after), names, Map.copyOf(storedVersions), invitation);
     }
 
     private Registry revoked(Registry before, Revoke revoke) throws Refusal {
         String name = revoke.name();
-        Map<String, Boolean> present = members.get();
-        if (name.equals(own.node()) || present.getOrDefault(name, false)) {
+        Map<String, Boolean> currentMembers = members.get();
+        if (name.equals(bundle.node()) || currentMembers.getOrDefault(name, false)) {
             throw new Refusal(RegistryAdministration.controlRefusal(name));
         }
-        boolean known = present.containsKey(name)
+        boolean known = currentMembers.containsKey(name)
                 || before.enrolled().containsKey(name)
                 || before.named().contains(name)
                 || before.revoked().times().containsKey(name);
@@ -250,9 +250,9 @@ final class Registrar {
     }
 
     private synchronized Registry change(Change change) throws IOException {
-        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             registry = database.read(registry == null ? Registry.EMPTY : registry);
-            readNs = System.nanoTime();
+            lastReadNs = System.nanoTime();
             Registry next = change.of(registry);
             if (next.version() == registry.version() || database.replace(next)) {
                 registry = next;
@@ -262,16 +262,16 @@ final class Registrar {
         throw new IOException("other control nodes keep changing the registry (try again)");
     }
 
-    private Current current(Registry of) {
+    private Current current(Registry snapshot) {
         long pauseMs = Math.max(PAUSE_MS, PAUSE_PER_MEMBER_MS * members.get().size());
-        return new Current(of.version(), of.revoked(), keys(of), pauseMs);
+        return new Current(snapshot.version(), snapshot.revoked(), keys(snapshot), pauseMs);
     }
 
-    private List<String> keys(Registry of) {
-        return of.dataKeys().isEmpty() ? List.of(own.dataKey()) : of.dataKeys();
+    private List<String> keys(Registry snapshot) {
+        return snapshot.dataKeys().isEmpty() ? List.of(bundle.dataKey()) : snapshot.dataKeys();
     }
 
-    private static void refuse(String reason) throws Refusal {
+    private static void throwIfRefused(String reason) throws Refusal {
         if (!reason.isEmpty()) {
             throw new Refusal(reason);
         }

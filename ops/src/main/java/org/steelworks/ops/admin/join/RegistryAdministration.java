@@ -29,13 +29,13 @@ public final class RegistryAdministration {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryAdministration.class);
 
     /** The timeout for members to confirm a change, in addition to three of their fetch intervals. */
-    private static final long PATIENCE_MS = 30_000;
+    private static final long CONFIRM_TIMEOUT_MS = 30_000;
 
     /**
      * The polling interval. It is at least a second, so that a certificate issued after a revocation has a later
      * timestamp.
      */
-    private static final long SURVEY_MS = 1000;
+    private static final long POLL_INTERVAL_MS = 1000;
 
     private final Path folder;
     private final RegistryClient client;
@@ -52,10 +52,10 @@ public final class RegistryAdministration {
     public RegistryAdministration(Path folder) throws IOException {
         Authority authority = Authority.open(folder);
         List<String> control = Files.readAllLines(folder.resolve(Authority.CONTROL_FILE));
-        JoinBundle own = JoinBundle.issue(
+        JoinBundle adminBundle = JoinBundle.issue(
                 authority, RegistryProtocol.ADMINISTRATOR, "localhost", 0, 0, List.of(), control, null);
         this.folder = folder;
-        this.client = new RegistryClient(JoinKeys.of(own).context(), control);
+        this.client = new RegistryClient(JoinKeys.of(adminBundle).context(), control);
     }
 
     static String controlRefusal(String name) {
@@ -102,21 +102,21 @@ public final class RegistryAdministration {
      */
     public void rotate(Consumer<String> console) throws IOException, InterruptedException {
         List<String> old = ask(new Survey()).current().dataKeys();
-        String key = Certificates.secret();
+        String key = Certificates.randomSecret();
         // After an interrupted rotation some members may still encrypt with the second key.
         List<String> kept = old.subList(0, Math.min(2, old.size()));
         List<String> accepted = new ArrayList<>(kept);
         accepted.add(key);
-        step(old, accepted);
+        setKeysAndWait(old, accepted);
         console.accept("All members accept the new data key.");
         List<String> used = List.of(key, old.get(0));
-        step(accepted, used);
+        setKeysAndWait(accepted, used);
         Authority.storeDataKey(folder, key);
         console.accept("All members encrypt with the new data key.");
-        step(used, List.of(key));
+        setKeysAndWait(used, List.of(key));
     }
 
-    private void step(List<String> expected, List<String> keys) throws IOException, InterruptedException {
+    private void setKeysAndWait(List<String> expected, List<String> keys) throws IOException, InterruptedException {
         Set<String> unconfirmed = unconfirmed(ask(new SetKeys(expected, keys)));
         if (!unconfirmed.isEmpty()) {
             throw new IOException("the rotation is incomplete, and the old data key still works: "
@@ -133,11 +133,11 @@ public final class RegistryAdministration {
     private Set<String> unconfirmed(Progress change) throws InterruptedException {
         long deadline = System.nanoTime()
                 + TimeUnit.MILLISECONDS.toNanos(
-                        PATIENCE_MS + 3 * change.current().pauseMs());
+                        CONFIRM_TIMEOUT_MS + 3 * change.current().pauseMs());
         Set<String> confirmed = new HashSet<>();
         Set<String> waiting = new TreeSet<>(change.members());
         do {
-            TimeUnit.MILLISECONDS.sleep(SURVEY_MS);
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
             List<Progress> surveys = surveys();
             if (!surveys.isEmpty()) {
                 waiting.clear();

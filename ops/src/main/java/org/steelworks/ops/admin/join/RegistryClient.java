@@ -25,9 +25,9 @@ import org.steelworks.ops.admin.join.RegistryProtocol.Unavailable;
  * @param control {@code host:port} of their control links
  */
 record RegistryClient(SSLContext context, List<String> control) {
-    private static final int CONNECT_MS = 3000;
-    private static final int ANSWER_MS = 20_000;
-    private static final int MOST_ANSWER_BYTES = 64 << 20;
+    private static final int CONNECT_TIMEOUT_MS = 3000;
+    private static final int READ_TIMEOUT_MS = 20_000;
+    private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
     /** A control node refused a request. */
     static final class Refusal extends IOException {
@@ -66,8 +66,8 @@ record RegistryClient(SSLContext context, List<String> control) {
 
     private Answer exchange(String host, int port, Request request) throws IOException {
         try (Socket plain = new Socket()) {
-            plain.connect(new InetSocketAddress(host, port), CONNECT_MS);
-            plain.setSoTimeout(ANSWER_MS);
+            plain.connect(new InetSocketAddress(host, port), CONNECT_TIMEOUT_MS);
+            plain.setSoTimeout(READ_TIMEOUT_MS);
             plain.setTcpNoDelay(true);
             try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(plain, host, port, true)) {
                 SSLParameters parameters = socket.getSSLParameters();
@@ -81,7 +81,7 @@ record RegistryClient(SSLContext context, List<String> control) {
                     return new Unavailable("an enrolled machine answers there, not a control node");
                 }
                 RegistryProtocol.write(socket.getOutputStream(), request);
-                return RegistryProtocol.read(socket.getInputStream(), Answer.class, MOST_ANSWER_BYTES);
+                return RegistryProtocol.read(socket.getInputStream(), Answer.class, MAX_RESPONSE_BYTES);
             }
         }
     }

@@ -29,21 +29,21 @@ final class RegistryDatabase {
         return database.shared();
     }
 
-    /** Reads the stored registry. Returns {@code known} if the stored version is the same. */
-    Registry read(Registry known) throws IOException {
+    /** Reads the stored registry. Returns {@code cached} if the stored version is the same. */
+    Registry read(Registry cached) throws IOException {
         try (Connection connection = connect()) {
             if (!hasTable(connection)) {
                 return Registry.EMPTY;
             }
             try (PreparedStatement select = connection.prepareStatement(
                     "SELECT CASE WHEN revision <> ? THEN content END FROM steel_machines WHERE id = 1")) {
-                select.setLong(1, known.version());
+                select.setLong(1, cached.version());
                 try (ResultSet row = select.executeQuery()) {
                     if (!row.next()) {
                         return Registry.EMPTY;
                     }
                     String content = row.getString(1);
-                    return content == null ? known : JSON.readValue(content, Registry.class);
+                    return content == null ? cached : JSON.readValue(content, Registry.class);
                 }
             }
         } catch (SQLException e) {

@@ -27,13 +27,13 @@ final class RegistryProtocol {
     static final String TLS = "TLSv1.3";
 
     private static final int PORT_OFFSET = 100;
-    private static final int LAST_PORT = 65_535;
+    private static final int MAX_PORT = 65_535;
 
     private RegistryProtocol() {}
 
     /** The registry port of a control node, which follows from the port of its control link. */
     static int port(int controlPort) {
-        return controlPort + PORT_OFFSET <= LAST_PORT ? controlPort + PORT_OFFSET : controlPort - PORT_OFFSET;
+        return controlPort + PORT_OFFSET <= MAX_PORT ? controlPort + PORT_OFFSET : controlPort - PORT_OFFSET;
     }
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
@@ -120,14 +120,14 @@ final class RegistryProtocol {
                 .array());
     }
 
-    static <T> T read(InputStream in, Class<T> type, int mostBytes) throws IOException {
+    static <T> T read(InputStream in, Class<T> type, int maxBytes) throws IOException {
         byte[] header = in.readNBytes(Integer.BYTES);
         if (header.length < Integer.BYTES) {
             throw new EOFException("the connection was closed");
         }
         int length = ByteBuffer.wrap(header).getInt();
-        if (length < 0 || length > mostBytes) {
-            throw new IOException("a message of " + length + " bytes exceeds the limit of " + mostBytes);
+        if (length < 0 || length > maxBytes) {
+            throw new IOException("a message of " + length + " bytes exceeds the limit of " + maxBytes);
         }
         return JSON.readValue(in.readNBytes(length), type);
     }

@@ -23,17 +23,17 @@ final class RegistryServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RegistryServer.class);
     /** Further connections wait in the kernel's backlog. */
-    private static final int AT_ONCE = 64;
+    private static final int MAX_CONNECTIONS = 64;
 
     private static final int BACKLOG = 1024;
-    private static final int MOST_REQUEST_BYTES = 1 << 20;
+    private static final int MAX_REQUEST_BYTES = 1 << 20;
     /** A peer that stalls holds a thread for at most this long. */
     private static final long CONNECTION_SECONDS = 30;
 
     private final ServerSocket listener = new ServerSocket();
     private final SSLContext context;
     private final Registrar registrar;
-    private final Semaphore free = new Semaphore(AT_ONCE);
+    private final Semaphore connectionPermits = new Semaphore(MAX_CONNECTIONS);
     private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(1, THREADS);
 
     RegistryServer(InetSocketAddress address, SSLContext context, Registrar registrar) throws IOException {
@@ -51,7 +51,7 @@ final class RegistryServer implements AutoCloseable {
 
     private void accept() {
         while (!listener.isClosed()) {
-            free.acquireUninterruptibly();
+            connectionPermits.acquireUninterruptibly();
             try {
                 Socket socket = listener.accept();
                 Future<?> deadline = deadlines.schedule(
@@ -64,7 +64,7 @@ final class RegistryServer implements AutoCloseable {
                 THREADS.newThread(() -> serve(socket, deadline)).start();
             } catch (IOException e) {
                 LOG.debug("The registry port accepted no connection", e);
-                free.release();
+                connectionPermits.release();
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
             }
         }
@@ -79,7 +79,7 @@ final class RegistryServer implements AutoCloseable {
             // an invited machine has no certificate yet
             socket.setWantClientAuth(true);
             RegistryProtocol.Request request =
-                    RegistryProtocol.read(socket.getInputStream(), RegistryProtocol.Request.class, MOST_REQUEST_BYTES);
+                    RegistryProtocol.read(socket.getInputStream(), RegistryProtocol.Request.class, MAX_REQUEST_BYTES);
             RegistryProtocol.write(
                     socket.getOutputStream(),
                     registrar.answer(request, MachineCertificate.ofPeer(socket.getSession()), plain.getInetAddress()));
@@ -87,7 +87,7 @@ final class RegistryServer implements AutoCloseable {
             LOG.debug("A connection from {} to the registry port failed", plain.getInetAddress(), e);
         } finally {
             deadline.cancel(false);
-            free.release();
+            connectionPermits.release();
         }
     }
 

@@ -36,13 +36,13 @@ public final class RegistryService implements AutoCloseable {
     /** Null unless this is a control node. */
     private final Registrar registrar;
 
-    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1, RegistryServer.THREADS);
+    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, RegistryServer.THREADS);
     private final CompletableFuture<String> revoked = new CompletableFuture<>();
     private volatile Supplier<? extends ClassicActorSystemProvider> system;
     private InetSocketAddress address;
     private RegistryServer server;
     private boolean portTaken;
-    private long stored = -1;
+    private long storedVersion = -1;
     private long pauseMs = Registrar.PAUSE_MS;
     private int failures;
 
@@ -53,7 +53,7 @@ public final class RegistryService implements AutoCloseable {
         this.registrar = bundle.roles().contains("control")
                 ? new Registrar(bundle, keys.root(), new RegistryDatabase(database), this::members)
                 : null;
-        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     /**
@@ -110,7 +110,7 @@ public final class RegistryService implements AutoCloseable {
     }
 
     private synchronized void listen() {
-        if (address == null || server != null || thread.isShutdown()) {
+        if (address == null || server != null || executor.isShutdown()) {
             return;
         }
         try {
@@ -132,8 +132,8 @@ public final class RegistryService implements AutoCloseable {
             listen();
             store(
                     registrar == null
-                            ? new RegistryClient(keys.context(), bundle.control()).ask(new Fetch(stored), Current.class)
-                            : registrar.fetchOwn(stored));
+                            ? new RegistryClient(keys.context(), bundle.control()).ask(new Fetch(storedVersion), Current.class)
+                            : registrar.fetchOwn(storedVersion));
             if (system != null) {
                 PeerCertificates.of(system.get()).downRevoked();
             }
@@ -147,8 +147,8 @@ public final class RegistryService implements AutoCloseable {
             }
         }
         synchronized (this) {
-            if (!thread.isShutdown()) {
-                var unused = thread.schedule(this::tick, pauseMs, TimeUnit.MILLISECONDS);
+            if (!executor.isShutdown()) {
+                var unused = executor.schedule(this::tick, pauseMs, TimeUnit.MILLISECONDS);
             }
         }
     }
@@ -157,7 +157,7 @@ public final class RegistryService implements AutoCloseable {
         Path revocations = folder.resolve(Revocations.FILE);
         update(revocations, Revocations.read(revocations).and(current.revoked()).text());
         update(folder.resolve(JoinBundle.DATA_KEY_FILE), String.join("\n", current.dataKeys()));
-        stored = current.version();
+        storedVersion = current.version();
         pauseMs = current.pauseMs();
     }
 
@@ -169,7 +169,7 @@ public final class RegistryService implements AutoCloseable {
 
     @Override
     public synchronized void close() throws IOException {
-        thread.shutdown();
+        executor.shutdown();
         if (server != null) {
             server.close();
         }

@@ -29,7 +29,7 @@ public final class Renewal {
         }
         if (bundles.isEmpty()) {
             throw new IOException(
-                    folder + " has no join file to renew: copy the machines' *" + JoinBundle.ENDING + " files there");
+                    folder + " has no join file to renew: copy the machines' *" + JoinBundle.EXTENSION + " files there");
         }
         Authority renewed = authority.renew(folder);
         for (Map.Entry<Path, JoinBundle> entry : bundles.entrySet()) {
@@ -49,6 +49,6 @@ public final class Renewal {
     }
 
     static List<Path> joinFiles(Path folder) throws IOException {
-        return Disk.list(folder, file -> file.toString().endsWith(JoinBundle.ENDING));
+        return Disk.list(folder, file -> file.toString().endsWith(JoinBundle.EXTENSION));
     }
 }

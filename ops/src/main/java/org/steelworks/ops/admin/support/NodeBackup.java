@@ -34,7 +34,7 @@ import org.steelworks.core.io.Disk;
  */
 public final class NodeBackup {
     private static final String JOURNAL = "journal.mv.db";
-    private static final String PLACE = "steel-backup-of";
+    private static final String ORIGIN_ENTRY = "steel-backup-of";
     private static final Set<PosixFilePermission> PRIVATE = PosixFilePermissions.fromString("rw-------");
 
     private NodeBackup() {}
@@ -42,7 +42,7 @@ public final class NodeBackup {
     /** Receives the progress in bytes. */
     @FunctionalInterface
     public interface Progress {
-        void at(long done, long total);
+        void onProgress(long done, long total);
     }
 
     /**
@@ -54,30 +54,30 @@ public final class NodeBackup {
     public static void write(Path node, Path file, Progress progress) throws IOException {
         Path root = node.toRealPath();
         Path journal = journal(root);
-        Path next = file.resolveSibling(file.getFileName() + ".next");
-        Files.deleteIfExists(next);
+        Path staging = file.resolveSibling(file.getFileName() + ".next");
+        Files.deleteIfExists(staging);
         // Only the owner may read the backup, because it contains the tokens.
-        Files.createFile(next, PosixFilePermissions.asFileAttribute(PRIVATE));
+        Files.createFile(staging, PosixFilePermissions.asFileAttribute(PRIVATE));
         try {
-            pack(root, journal, next, progress);
-            Disk.publish(next, file);
+            pack(root, journal, staging, progress);
+            Disk.publish(staging, file);
         } finally {
-            Files.deleteIfExists(next);
+            Files.deleteIfExists(staging);
         }
     }
 
-    private static void pack(Path root, Path journalFile, Path next, Progress progress) throws IOException {
+    private static void pack(Path root, Path journalFile, Path staging, Progress progress) throws IOException {
         try (FileChannel journal = FileChannel.open(journalFile, StandardOpenOption.READ, StandardOpenOption.WRITE);
-                FileLock alone = lock(journal, root);
+                FileLock exclusiveLock = lock(journal, root);
                 ZipOutputStream out = new ZipOutputStream(
-                        Files.newOutputStream(next, StandardOpenOption.WRITE), StandardCharsets.UTF_8)) {
-            out.setLevel(alone.isValid() ? Deflater.BEST_SPEED : Deflater.NO_COMPRESSION);
-            ZipEntry place = new ZipEntry(PLACE);
-            place.setComment(PosixFilePermissions.toString(Files.getPosixFilePermissions(root)));
-            out.putNextEntry(place);
+                        Files.newOutputStream(staging, StandardOpenOption.WRITE), StandardCharsets.UTF_8)) {
+            out.setLevel(exclusiveLock.isValid() ? Deflater.BEST_SPEED : Deflater.NO_COMPRESSION);
+            ZipEntry originEntry = new ZipEntry(ORIGIN_ENTRY);
+            originEntry.setComment(PosixFilePermissions.toString(Files.getPosixFilePermissions(root)));
+            out.putNextEntry(originEntry);
             out.write(root.toString().getBytes(StandardCharsets.UTF_8));
             out.closeEntry();
-            long all = size(root);
+            long totalBytes = size(root);
             long[] bytes = new long[1];
             Files.walkFileTree(root, new SimpleFileVisitor<>() {
                 @Override
@@ -90,21 +90,21 @@ public final class NodeBackup {
                 }
 
                 @Override
-                public FileVisitResult visitFile(Path one, BasicFileAttributes attributes) throws IOException {
+                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                     if (attributes.isRegularFile()) {
-                        ZipEntry entry = new ZipEntry(root.relativize(one).toString());
+                        ZipEntry entry = new ZipEntry(root.relativize(file).toString());
                         entry.setLastModifiedTime(attributes.lastModifiedTime());
-                        entry.setComment(PosixFilePermissions.toString(Files.getPosixFilePermissions(one)));
+                        entry.setComment(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
                         out.putNextEntry(entry);
-                        if (one.equals(journalFile)) {
+                        if (file.equals(journalFile)) {
                             // closing any other descriptor of the journal would release the POSIX lock
                             Channels.newInputStream(journal).transferTo(out);
                         } else {
-                            Files.copy(one, out);
+                            Files.copy(file, out);
                         }
                         out.closeEntry();
                         bytes[0] += attributes.size();
-                        progress.at(bytes[0], all);
+                        progress.onProgress(bytes[0], totalBytes);
                     }
                     return FileVisitResult.CONTINUE;
                 }
@@ -144,13 +144,13 @@ public final class NodeBackup {
     }
 
     /** Returns the path of the node folder from which a backup was made. */
-    public static Path place(Path file) throws IOException {
+    public static Path originalFolder(Path file) throws IOException {
         try (ZipFile zip = new ZipFile(file.toFile())) {
-            ZipEntry place = zip.getEntry(PLACE);
-            if (place == null) {
+            ZipEntry originEntry = zip.getEntry(ORIGIN_ENTRY);
+            if (originEntry == null) {
                 throw new IOException(file + " is not a backup of a node");
             }
-            try (InputStream in = zip.getInputStream(place)) {
+            try (InputStream in = zip.getInputStream(originEntry)) {
                 return Path.of(new String(in.readAllBytes(), StandardCharsets.UTF_8));
             }
         }
@@ -163,37 +163,37 @@ public final class NodeBackup {
      * @throws IOException if the folder already exists, or the backup is corrupt
      */
     public static Path restore(Path file, Progress progress) throws IOException {
-        Path node = place(file);
+        Path node = originalFolder(file);
         if (Files.exists(node)) {
             throw new IOException(node + " already exists: move it away first; nothing was changed");
         }
         Files.createDirectories(node.getParent());
-        Path next = node.resolveSibling(node.getFileName() + ".restored");
-        Disk.delete(next);
-        Files.createDirectories(next);
+        Path staging = node.resolveSibling(node.getFileName() + ".restored");
+        Disk.delete(staging);
+        Files.createDirectories(staging);
         long bytes = 0;
         try (ZipFile zip = new ZipFile(file.toFile())) {
             long total = zip.stream().mapToLong(ZipEntry::getSize).sum();
-            for (Enumeration<? extends ZipEntry> all = zip.entries(); all.hasMoreElements(); ) {
-                ZipEntry entry = all.nextElement();
-                Path target = next.resolve(entry.getName()).normalize();
-                if (!target.startsWith(next)) {
+            for (Enumeration<? extends ZipEntry> entries = zip.entries(); entries.hasMoreElements(); ) {
+                ZipEntry entry = entries.nextElement();
+                Path target = staging.resolve(entry.getName()).normalize();
+                if (!target.startsWith(staging)) {
                     throw new IOException(file + " names a file outside the folder, " + entry.getName()
                             + ": it is not a backup that steel made");
                 }
                 if (entry.isDirectory()) {
                     Files.createDirectories(target);
-                } else if (!entry.getName().equals(PLACE)) {
+                } else if (!entry.getName().equals(ORIGIN_ENTRY)) {
                     restore(zip, entry, target);
                     bytes += entry.getSize();
-                    progress.at(bytes, total);
+                    progress.onProgress(bytes, total);
                 } else if (entry.getComment() != null) {
                     // the folder of a joined node is private
-                    Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(entry.getComment()));
+                    Files.setPosixFilePermissions(staging, PosixFilePermissions.fromString(entry.getComment()));
                 }
             }
         }
-        Disk.rename(next, node);
+        Disk.rename(staging, node);
         return node;
     }
 
@@ -208,9 +208,9 @@ public final class NodeBackup {
         if (entry.getComment() != null) {
             Files.setPosixFilePermissions(target, PosixFilePermissions.fromString(entry.getComment()));
         }
-        FileTime changed = entry.getLastModifiedTime();
-        if (changed != null) {
-            Files.setLastModifiedTime(target, changed);
+        FileTime modifiedTime = entry.getLastModifiedTime();
+        if (modifiedTime != null) {
+            Files.setLastModifiedTime(target, modifiedTime);
         }
     }
 }

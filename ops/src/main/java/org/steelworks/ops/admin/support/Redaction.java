@@ -6,14 +6,14 @@ import java.util.regex.Pattern;
 
 /** Keeps secrets out of support bundles. */
 final class Redaction {
-    private static final String HIDDEN = "(left out)";
+    private static final String PLACEHOLDER = "(left out)";
     /** Matches the names of files that contain too many secrets to redact. */
     private static final Pattern FILES = Pattern.compile(
             "token.*|.*\\.(join|invite|p12|pem|key|jks|pfx|db)|.*(secret|password|credential).*",
             Pattern.CASE_INSENSITIVE);
 
     /** Patterns of secrets in text. Group 1 captures the prefix before the secret, which is kept. */
-    private static final List<Pattern> TEXTS = List.of(
+    private static final List<Pattern> SECRET_PATTERNS = List.of(
             Pattern.compile("(\\b)steel_[A-Za-z0-9_-]{16,}"),
             Pattern.compile("(?i)(bearer\\s+)[!-~]{8,}"),
             Pattern.compile("((?:Credential|Signature)=)[\\w%/+-]{8,}"),
@@ -24,15 +24,15 @@ final class Redaction {
 
     private Redaction() {}
 
-    static boolean isOne(Path file) {
+    static boolean isSecretFile(Path file) {
         return FILES.matcher(file.getFileName().toString()).matches();
     }
 
-    static String without(String text) {
-        String left = text;
-        for (Pattern secret : TEXTS) {
-            left = secret.matcher(left).replaceAll("$1" + HIDDEN);
+    static String redact(String text) {
+        String redacted = text;
+        for (Pattern secret : SECRET_PATTERNS) {
+            redacted = secret.matcher(redacted).replaceAll("$1" + PLACEHOLDER);
         }
-        return left;
+        return redacted;
     }
 }

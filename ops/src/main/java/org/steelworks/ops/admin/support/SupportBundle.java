@@ -18,10 +18,10 @@ import org.steelworks.core.io.Disk;
  * A zip archive of logs and settings for a bug report, with secrets redacted. Only the tail of a long file is included.
  */
 public final class SupportBundle implements Closeable {
-    private static final int LONGEST = 2 << 20;
-    private static final int MOST_FILES = 500;
+    private static final int MAX_FILE_BYTES = 2 << 20;
+    private static final int MAX_FILES = 500;
     /** The files to include from a run's folder. Weights and training data are never included. */
-    private static final List<String> OF_A_RUN = List.of(
+    private static final List<String> RUN_FILES = List.of(
             "recipe.resolved.yaml",
             "run.log",
             "events.jsonl",
@@ -43,7 +43,7 @@ public final class SupportBundle implements Closeable {
     /** Redacts a text and adds it as an entry. */
     public void add(String name, String text) throws IOException {
         out.putNextEntry(new ZipEntry(name));
-        out.write(Redaction.without(text).getBytes(StandardCharsets.UTF_8));
+        out.write(Redaction.redact(text).getBytes(StandardCharsets.UTF_8));
         out.closeEntry();
         names.add(name);
     }
@@ -60,19 +60,19 @@ public final class SupportBundle implements Closeable {
 
     /** Adds a run's recipe, logs and metrics, but not its data or weights. */
     public void addRun(String name, Path dir) throws IOException {
-        addFiles(name, dir, OF_A_RUN);
+        addFiles(name, dir, RUN_FILES);
         addAll(name + "/node-logs", dir.resolve("node").resolve("logs"));
     }
 
     private void addFiles(String name, Path dir, List<String> files) throws IOException {
         for (String file : files) {
-            addEnd(name + "/" + file, dir.resolve(file));
+            addTail(name + "/" + file, dir.resolve(file));
         }
     }
 
     private void addAll(String name, Path dir) throws IOException {
         for (Path file : list(dir)) {
-            addEnd(name + "/" + file.getFileName(), file);
+            addTail(name + "/" + file.getFileName(), file);
         }
     }
 
@@ -80,17 +80,17 @@ public final class SupportBundle implements Closeable {
         return Files.isDirectory(dir) ? Disk.list(dir) : List.of();
     }
 
-    private void addEnd(String name, Path file) throws IOException {
-        if (Files.isRegularFile(file) && !Redaction.isOne(file) && names.size() < MOST_FILES) {
-            add(name, end(file));
+    private void addTail(String name, Path file) throws IOException {
+        if (Files.isRegularFile(file) && !Redaction.isSecretFile(file) && names.size() < MAX_FILES) {
+            add(name, readTail(file));
         }
     }
 
-    private static String end(Path file) throws IOException {
+    private static String readTail(Path file) throws IOException {
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-            long from = Math.max(0, in.length() - LONGEST);
+            long from = Math.max(0, in.length() - MAX_FILE_BYTES);
             in.seek(from);
-            byte[] bytes = new byte[Math.toIntExact(Math.min(LONGEST, in.length() - from))];
+            byte[] bytes = new byte[Math.toIntExact(Math.min(MAX_FILE_BYTES, in.length() - from))];
             in.readFully(bytes);
             String text = new String(bytes, StandardCharsets.UTF_8);
             // Drop the partial first line, because redaction would not recognize a truncated secret.

@@ -46,10 +46,10 @@ import org.steelworks.ops.run.files.UploadId;
 public final class ApiClient {
     static final String UPLOADS = "/api/v1/uploads";
 
-    private static final Duration CONNECT = Duration.ofSeconds(5);
-    private static final Duration ANSWER = Duration.ofSeconds(60);
-    private static final int PAGE = 200;
-    private static final String KEY = "Idempotency-Key";
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(60);
+    private static final int PAGE_SIZE = 200;
+    private static final String IDEMPOTENCY_HEADER = "Idempotency-Key";
     private static final String TOKENS = "/api/v1/tokens";
 
     /** Conflicts that the user can fix with different arguments, unlike conflicts with a job's state. */
@@ -63,25 +63,25 @@ public final class ApiClient {
     private final UserToken.Found token;
     private final HttpClient http;
 
-    /** @param trusted the TLS context for an HTTPS cluster, or null for Java's default trust store */
-    public ApiClient(URI cluster, UserToken.Found token, SSLContext trusted) {
-        this(List.of(cluster), token, trusted);
+    /** @param sslContext the TLS context for an HTTPS cluster, or null for Java's default trust store */
+    public ApiClient(URI cluster, UserToken.Found token, SSLContext sslContext) {
+        this(List.of(cluster), token, sslContext);
     }
 
     /** Creates a client that fails over between control nodes. Any of them can serve any request. */
-    ApiClient(List<URI> addresses, UserToken.Found token, SSLContext trusted) {
+    ApiClient(List<URI> addresses, UserToken.Found token, SSLContext sslContext) {
         this.addresses = new ArrayDeque<>(addresses);
         this.cluster = this.addresses.remove();
         this.token = token;
         HttpClient.Builder client =
-                HttpClient.newBuilder().connectTimeout(CONNECT).version(HttpClient.Version.HTTP_1_1);
+                HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).version(HttpClient.Version.HTTP_1_1);
         this.http =
-                trusted == null ? client.build() : client.sslContext(trusted).build();
+                sslContext == null ? client.build() : client.sslContext(sslContext).build();
     }
 
     /** Returns the cluster's members, workers and jobs. */
     public JsonNode status() {
-        return at("/api/v1/status");
+        return get("/api/v1/status");
     }
 
     public JsonNode job(String id) {
@@ -94,7 +94,7 @@ public final class ApiClient {
         String after = "";
         while (true) {
             JsonNode page =
-                    json(send(request("/api/v1/jobs?limit=" + PAGE + after).GET()));
+                    json(send(request("/api/v1/jobs?limit=" + PAGE_SIZE + after).GET()));
             page.path("jobs").forEach(jobs::add);
             if (!page.path("next").isTextual()) {
                 return jobs;
@@ -108,14 +108,14 @@ public final class ApiClient {
         HttpRequest.Builder request = request("/api/v1/jobs");
         if (key != null) {
             // header values must be printable ASCII
-            request.header(KEY, key.matches("[ -~]*") ? key : encoded(key));
+            request.header(IDEMPOTENCY_HEADER, key.matches("[ -~]*") ? key : encoded(key));
         }
         return json(send(post(request, body)));
     }
 
     /** Applies an action to a job, such as stop, resume, scale or priority. */
-    public JsonNode change(String id, String what, ObjectNode body) {
-        return json(send(post(request(path(id, "/" + what)), body)));
+    public JsonNode change(String id, String action, ObjectNode body) {
+        return json(send(post(request(path(id, "/" + action)), body)));
     }
 
     /** Drains a node's workers from their runs, or returns them to service. */
@@ -132,22 +132,22 @@ public final class ApiClient {
     /**
      * Starts a change to a job's data.
      *
-     * @param what {@code data} or {@code mixture}
+     * @param resource {@code data} or {@code mixture}
      * @return the result or, if the change takes longer than 2 s, its status with the path to poll in the "place" field
      */
-    JsonNode changeData(String id, String what, ObjectNode body) {
-        HttpResponse<byte[]> answer =
-                send(post(request(path(id, "/" + what)), body).header("Prefer", "respond-async, wait=2"));
-        JsonNode told = json(answer);
-        return told.has("state")
-                ? ((ObjectNode) told)
-                        .put("place", answer.headers().firstValue("Location").orElse(""))
-                : told;
+    JsonNode changeData(String id, String resource, ObjectNode body) {
+        HttpResponse<byte[]> response =
+                send(post(request(path(id, "/" + resource)), body).header("Prefer", "respond-async, wait=2"));
+        JsonNode result = json(response);
+        return result.has("state")
+                ? ((ObjectNode) result)
+                        .put("place", response.headers().firstValue("Location").orElse(""))
+                : result;
     }
 
     /** Sends a GET request to the given API path, and returns the JSON response. */
-    JsonNode at(String place) {
-        return json(send(request(place).GET()));
+    JsonNode get(String path) {
+        return json(send(request(path).GET()));
     }
 
     /** Removes a finished job from the job list. */
@@ -160,17 +160,17 @@ public final class ApiClient {
         return json(send(request(TOKENS).GET()));
     }
 
-    JsonNode makeToken(ObjectNode body) {
+    JsonNode createToken(ObjectNode body) {
         return json(send(post(request(TOKENS), body)));
     }
 
     JsonNode revokeToken(String id) {
-        return json(send(request(TOKENS + "/" + known(id, "token", "token ls")).DELETE()));
+        return json(send(request(TOKENS + "/" + requireValidName(id, "token", "token ls")).DELETE()));
     }
 
     /** Whether a job of this token can read a path of the cluster, and what the cluster sees there. */
     JsonNode inPlace(Path path, String identity) {
-        return at(UPLOADS + "/in-place?identity=" + identity + "&path=" + encoded(path.toString()));
+        return get(UPLOADS + "/in-place?identity=" + identity + "&path=" + encoded(path.toString()));
     }
 
     JsonNode removeUpload(String id) {
@@ -187,7 +187,7 @@ public final class ApiClient {
      */
     JsonNode stream(String method, String path, WatchedBody body) {
         try {
-            return json(sendHere(request(path).method(method, body.publisher()), body::taken));
+            return json(sendToCurrentNode(request(path).method(method, body.publisher()), body::bytesSent));
         } catch (CommandFailure failure) {
             if (failure.getCause() instanceof IOException || failure.getCause() instanceof TimeoutException) {
                 nextNode();
@@ -210,8 +210,8 @@ public final class ApiClient {
             if (connection instanceof HttpsURLConnection secure) {
                 secure.setSSLSocketFactory(http.sslContext().getSocketFactory());
             }
-            connection.setConnectTimeout((int) CONNECT.toMillis());
-            connection.setReadTimeout((int) ANSWER.toMillis());
+            connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
+            connection.setReadTimeout((int) RESPONSE_TIMEOUT.toMillis());
             connection.setInstanceFollowRedirects(false);
             connection.setRequestProperty("Accept", "*/*");
             connection.setRequestProperty("Authorization", "Bearer " + token.token());
@@ -224,7 +224,7 @@ public final class ApiClient {
             }
             throw refused(status, problem(connection));
         } catch (IOException e) {
-            CommandFailure failure = unreachable(why(e), e);
+            CommandFailure failure = unreachable(reason(e), e);
             nextNode();
             throw failure;
         }
@@ -233,7 +233,7 @@ public final class ApiClient {
     private static JsonNode problem(HttpURLConnection connection) {
         try (InputStream body = connection.getErrorStream()) {
             return body == null ? JSON.createObjectNode() : JSON.readTree(body);
-        } catch (IOException notOurs) {
+        } catch (IOException invalidBody) {
             return JSON.createObjectNode();
         }
     }
@@ -249,18 +249,18 @@ public final class ApiClient {
     }
 
     private static String path(String id, String rest) {
-        return "/api/v1/jobs/" + known(id, "job", "jobs") + rest;
+        return "/api/v1/jobs/" + requireValidName(id, "job", "jobs") + rest;
     }
 
     private static String nodePath(String node) {
-        return "/api/v1/nodes/" + known(node, "node", "status");
+        return "/api/v1/nodes/" + requireValidName(node, "node", "status");
     }
     /** Rejects an invalid name, so that it never becomes part of a URL path. */
-    private static String known(String name, String kind, String listing) {
+    private static String requireValidName(String name, String kind, String listCommand) {
         if (!name.matches("[a-z0-9-]{1,64}")) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND,
-                    "there is no " + kind + " '" + name + "'; steel " + listing + " lists them");
+                    "there is no " + kind + " '" + name + "'; steel " + listCommand + " lists them");
         }
         return name;
     }
@@ -279,13 +279,13 @@ public final class ApiClient {
     }
 
     private HttpResponse<byte[]> send(HttpRequest.Builder request) {
-        boolean reads = request.build().method().equals("GET");
-        boolean repeatable = reads || request.build().headers().firstValue(KEY).isPresent();
+        boolean isGet = request.build().method().equals("GET");
+        boolean repeatable = isGet || request.build().headers().firstValue(IDEMPOTENCY_HEADER).isPresent();
         // a GET tries each node twice: first with a short timeout, then with a long one, in case all are just busy
-        int others = addresses.size();
-        for (int turns = reads && others > 0 ? 2 * others + 1 : others; turns > 0; turns--) {
+        int otherNodes = addresses.size();
+        for (int retriesLeft = isGet && otherNodes > 0 ? 2 * otherNodes + 1 : otherNodes; retriesLeft > 0; retriesLeft--) {
             try {
-                return sendHere(request.timeout(turns > others ? CONNECT : ANSWER), () -> 0);
+                return sendToCurrentNode(request.timeout(retriesLeft > otherNodes ? CONNECT_TIMEOUT : RESPONSE_TIMEOUT), () -> 0);
             } catch (CommandFailure failure) {
                 Throwable cause = failure.getCause();
                 // a request that never connected had no effect, so it is safe to retry
@@ -302,49 +302,49 @@ public final class ApiClient {
                 request.uri(URI.create(cluster + path));
             }
         }
-        return sendHere(request.timeout(ANSWER), () -> 0);
+        return sendToCurrentNode(request.timeout(RESPONSE_TIMEOUT), () -> 0);
     }
 
-    /** Waits for the response. Times out if {@code progress} does not change for {@link #ANSWER}. */
-    private static <T> T awaited(CompletableFuture<T> answer, LongSupplier progress)
+    /** Waits for the response. Times out if {@code progress} does not change for {@link #RESPONSE_TIMEOUT}. */
+    private static <T> T awaitWithProgress(CompletableFuture<T> future, LongSupplier progress)
             throws ExecutionException, InterruptedException, TimeoutException {
-        long seen = progress.getAsLong();
-        for (long silent = 1; ; silent++) {
+        long lastProgress = progress.getAsLong();
+        for (long idleSeconds = 1; ; idleSeconds++) {
             try {
-                return answer.get(1, TimeUnit.SECONDS);
+                return future.get(1, TimeUnit.SECONDS);
             } catch (TimeoutException e) {
-                long now = progress.getAsLong();
-                if (now != seen) {
-                    seen = now;
-                    silent = 0;
-                } else if (silent >= ANSWER.toSeconds()) {
+                long currentProgress = progress.getAsLong();
+                if (currentProgress != lastProgress) {
+                    lastProgress = currentProgress;
+                    idleSeconds = 0;
+                } else if (idleSeconds >= RESPONSE_TIMEOUT.toSeconds()) {
                     throw e;
                 }
             }
         }
     }
 
-    private HttpResponse<byte[]> sendHere(HttpRequest.Builder request, LongSupplier progress) {
-        CompletableFuture<HttpResponse<byte[]>> answer = http.sendAsync(request.build(), BodyHandlers.ofByteArray());
+    private HttpResponse<byte[]> sendToCurrentNode(HttpRequest.Builder request, LongSupplier progress) {
+        CompletableFuture<HttpResponse<byte[]>> future = http.sendAsync(request.build(), BodyHandlers.ofByteArray());
         try {
-            HttpResponse<byte[]> response = awaited(answer, progress);
+            HttpResponse<byte[]> response = awaitWithProgress(future, progress);
             if (response.statusCode() / 100 != 2) {
                 throw refused(response);
             }
             return response;
         } catch (ExecutionException e) {
-            throw unreachable(why(e.getCause()), e.getCause());
+            throw unreachable(reason(e.getCause()), e.getCause());
         } catch (TimeoutException e) {
-            answer.cancel(true);
-            throw unreachable("no answer within " + ANSWER.toSeconds() + " s", e);
+            future.cancel(true);
+            throw unreachable("no answer within " + RESPONSE_TIMEOUT.toSeconds() + " s", e);
         } catch (InterruptedException e) {
-            answer.cancel(true);
+            future.cancel(true);
             Thread.currentThread().interrupt();
             throw new CommandFailure(CommandFailure.INTERRUPTED, "interrupted while waiting for the cluster", e);
         }
     }
 
-    private static String why(Throwable cause) {
+    private static String reason(Throwable cause) {
         if (cause instanceof ConnectException) {
             return "nothing listens there";
         }
@@ -360,10 +360,10 @@ public final class ApiClient {
         return cause.getMessage() == null ? cause.toString() : cause.getMessage();
     }
 
-    private CommandFailure unreachable(String why, Throwable cause) {
+    private CommandFailure unreachable(String reason, Throwable cause) {
         return new CommandFailure(
                 CommandFailure.UNREACHABLE,
-                "no cluster answers at " + cluster + " (" + why
+                "no cluster answers at " + cluster + " (" + reason
                         + "): start one with steel up, or name another with --cluster URL",
                 cause);
     }
@@ -373,7 +373,7 @@ public final class ApiClient {
         JsonNode problem;
         try {
             problem = json(response);
-        } catch (CommandFailure notOurs) {
+        } catch (CommandFailure invalidBody) {
             problem = JSON.createObjectNode();
         }
         return refused(status, problem);
@@ -413,12 +413,12 @@ public final class ApiClient {
                 return body;
             }
         } catch (IOException e) {
-            throw foreign(e);
+            throw notACluster(e);
         }
-        throw foreign(null);
+        throw notACluster(null);
     }
 
-    private CommandFailure foreign(Throwable cause) {
+    private CommandFailure notACluster(Throwable cause) {
         return new CommandFailure(
                 CommandFailure.UNREACHABLE,
                 "the server at " + cluster + " is not a Steelworks cluster: check --cluster",

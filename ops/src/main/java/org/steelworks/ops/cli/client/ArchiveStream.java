@@ -24,7 +24,7 @@ import org.steelworks.ops.transfer.download.DownloadProtocol;
  */
 final class ArchiveStream extends InputStream {
     private static final int CHECKSUM_BYTES = 2 * Digest128.BYTES;
-    private static final int MOST_DAMAGED = 3;
+    private static final int MAX_DAMAGED_ATTEMPTS = 3;
 
     /** The cluster no longer has the version that was being received. */
     static final class Changed extends IOException {
@@ -33,21 +33,21 @@ final class ArchiveStream extends InputStream {
         }
     }
 
-    private final Function<String, HttpURLConnection> cluster;
+    private final Function<String, HttpURLConnection> openConnection;
     private final PrintWriter err;
     private final Outage outage;
     private final List<String> notes = new ArrayList<>();
     private final byte[] buffer = new byte[DownloadProtocol.BLOCK_BYTES + CHECKSUM_BYTES];
     private final ByteBuffer block = ByteBuffer.wrap(buffer).limit(0);
     private HttpURLConnection connection;
-    private String waiting = "";
+    private String lastWaitReason = "";
     private String version;
     private long size;
     private long received;
 
-    /** @param cluster sends the request, with more query parameters appended */
-    ArchiveStream(Function<String, HttpURLConnection> cluster, PrintWriter err) throws IOException {
-        this.cluster = cluster;
+    /** @param openConnection sends the request, with more query parameters appended */
+    ArchiveStream(Function<String, HttpURLConnection> openConnection, PrintWriter err) throws IOException {
+        this.openConnection = openConnection;
         this.err = err;
         this.outage = new Outage(err, "then the download resumes");
         try {
@@ -72,22 +72,22 @@ final class ArchiveStream extends InputStream {
 
     private void connect() throws IOException, InterruptedException {
         String query = "&checksums=true" + (version == null ? "" : "&version=" + version + "&offset=" + received);
-        connection = cluster.apply(query);
+        connection = openConnection.apply(query);
         while (connection.getResponseCode() == HttpURLConnection.HTTP_ACCEPTED) {
-            outage.over();
+            outage.onSuccess();
             String reason = field(connection.getInputStream(), "reason");
-            if (!reason.equals(waiting)) {
+            if (!reason.equals(lastWaitReason)) {
                 err.println("Waiting: " + reason + ".");
-                waiting = reason;
+                lastWaitReason = reason;
             }
             TimeUnit.SECONDS.sleep(1);
-            connection = cluster.apply(query);
+            connection = openConnection.apply(query);
         }
         if (connection.getResponseCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
             throw new Changed(field(connection.getErrorStream(), "detail"));
         }
         if (version == null) {
-            describe();
+            readHeaders();
         }
     }
 
@@ -97,7 +97,7 @@ final class ArchiveStream extends InputStream {
         }
     }
 
-    private void describe() {
+    private void readHeaders() {
         version = connection.getHeaderField("X-Archive-Version");
         size = connection.getHeaderFieldLong("X-Archive-Bytes", 0);
         if (version == null || !version.matches("[0-9a-f]+") || size <= 0) {
@@ -118,12 +118,12 @@ final class ArchiveStream extends InputStream {
     }
 
     @Override
-    public int read(byte[] into, int offset, int length) throws IOException {
+    public int read(byte[] destination, int offset, int length) throws IOException {
         if (length > 0 && !fill()) {
             return -1;
         }
         int count = Math.min(length, block.remaining());
-        block.get(into, offset, count);
+        block.get(destination, offset, count);
         return count;
     }
 
@@ -132,21 +132,21 @@ final class ArchiveStream extends InputStream {
         try {
             for (int damaged = 0; !block.hasRemaining() && received < size; ) {
                 try {
-                    if (!receive() && ++damaged == MOST_DAMAGED) {
+                    if (!receive() && ++damaged == MAX_DAMAGED_ATTEMPTS) {
                         throw new CommandFailure(
                                 CommandFailure.FAILED,
-                                "the block at byte " + received + " arrived damaged " + MOST_DAMAGED
+                                "the block at byte " + received + " arrived damaged " + MAX_DAMAGED_ATTEMPTS
                                         + " times: check the network and any proxy between here and the cluster");
                     }
                 } catch (Changed e) {
                     throw e;
                 } catch (IOException e) {
-                    lost(new CommandFailure(
+                    handleDisconnect(new CommandFailure(
                             CommandFailure.UNREACHABLE,
                             "the download broke off at byte " + received + " (" + e.getMessage() + "): try again",
                             e));
                 } catch (CommandFailure e) {
-                    lost(e);
+                    handleDisconnect(e);
                 }
             }
         } catch (InterruptedException e) {
@@ -155,9 +155,9 @@ final class ArchiveStream extends InputStream {
         return block.hasRemaining();
     }
 
-    private void lost(CommandFailure failure) throws InterruptedException {
+    private void handleDisconnect(CommandFailure failure) throws InterruptedException {
         close();
-        outage.lost(failure);
+        outage.onFailure(failure);
     }
 
     /** Receives the next block; false if it is damaged. */
@@ -175,7 +175,7 @@ final class ArchiveStream extends InputStream {
             close();
             return false;
         }
-        outage.over();
+        outage.onSuccess();
         block.clear().limit(length);
         received += length;
         return true;

@@ -12,13 +12,13 @@ final class AttentionList {
 
     /** Prints each alert's message, reason and suggested action. Prints nothing if there are no alerts. */
     static void print(JsonNode status, PrintWriter out) {
-        for (JsonNode attention : status.path("attention")) {
+        for (JsonNode alert : status.path("attention")) {
             out.printf(
                     "%-8s%s%n",
-                    attention.path("severity").asText().toUpperCase(Locale.ROOT),
-                    attention.path("message").asText());
-            attention.path("reason").asText().lines().forEach(line -> out.println(INDENT + line));
-            out.println(INDENT + "To do: " + attention.path("hint").asText());
+                    alert.path("severity").asText().toUpperCase(Locale.ROOT),
+                    alert.path("message").asText());
+            alert.path("reason").asText().lines().forEach(line -> out.println(INDENT + line));
+            out.println(INDENT + "To do: " + alert.path("hint").asText());
             out.println();
         }
     }

@@ -12,33 +12,33 @@ import org.steelworks.ops.cli.console.StatusLine;
  * Changes the data of a cluster job and waits for the result. There is no timeout, because reading shards can be slow.
  */
 public record ChangeFollower(ApiClient client, StatusLine status, PrintWriter notes) {
-    private static final long LOOK_AGAIN_MS = 500;
-    private static final long MINUTE = 60;
+    private static final long POLL_INTERVAL_MS = 500;
+    private static final long SECONDS_PER_MINUTE = 60;
 
     /**
      * Requests the change, and polls until it completes.
      *
-     * @param what {@code data} or {@code mixture}
+     * @param resource {@code data} or {@code mixture}
      * @return the result of the change
      */
-    public JsonNode change(String id, String what, ObjectNode body) throws InterruptedException {
-        JsonNode change = client.changeData(id, what, body);
+    public JsonNode change(String id, String resource, ObjectNode body) throws InterruptedException {
+        JsonNode change = client.changeData(id, resource, body);
         if (!change.has("place")) {
             return change;
         }
-        String place = change.path("place").asText();
+        String statusPath = change.path("place").asText();
         Outage outage = new Outage(notes, "the cluster continues to apply the change");
         while (change.path("state").asText().equals("working")) {
             long seconds = change.path("seconds").asLong();
             status.show(() -> new FittedLine()
                     .add("  job " + id + " reads its shards")
-                    .add(String.format("%d:%02d so far", seconds / MINUTE, seconds % MINUTE)));
+                    .add(String.format("%d:%02d so far", seconds / SECONDS_PER_MINUTE, seconds % SECONDS_PER_MINUTE)));
             try {
-                TimeUnit.MILLISECONDS.sleep(LOOK_AGAIN_MS);
-                change = client.at(place);
-                outage.over();
+                TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
+                change = client.get(statusPath);
+                outage.onSuccess();
             } catch (CommandFailure failure) {
-                outage.lost(failure);
+                outage.onFailure(failure);
             }
         }
         if (change.path("state").asText().equals("refused")) {

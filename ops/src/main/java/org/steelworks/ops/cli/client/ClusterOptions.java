@@ -10,13 +10,13 @@ import picocli.CommandLine.Option;
 
 /** The options that select a cluster and the credentials for it. */
 public final class ClusterOptions {
-    private static final String VARIABLE = "STEEL_CLUSTER";
-    private static final String LOCAL = "http://127.0.0.1:7600";
+    private static final String CLUSTER_VARIABLE = "STEEL_CLUSTER";
+    private static final String DEFAULT_URL = "http://127.0.0.1:7600";
 
     @Option(
             names = "--cluster",
             paramLabel = "URL",
-            description = "URL of the cluster (default: $STEEL_CLUSTER, otherwise " + LOCAL
+            description = "URL of the cluster (default: $STEEL_CLUSTER, otherwise " + DEFAULT_URL
                     + "). With a comma-separated list of control nodes, the first that responds is used.")
     private String cluster;
 
@@ -36,17 +36,17 @@ public final class ClusterOptions {
     /** Creates a client without connecting. */
     public ApiClient client() throws IOException {
         return new ApiClient(
-                addresses(cluster, System.getenv(VARIABLE)),
+                addresses(cluster, System.getenv(CLUSTER_VARIABLE)),
                 UserToken.find(tokenFile),
                 TrustedAuthority.find(authority));
     }
 
     /** Parses the comma-separated control node addresses. */
     static List<URI> addresses(String option, String variable) {
-        boolean named = variable != null && !variable.isBlank();
-        String given = option != null ? option : named ? variable : LOCAL;
-        return Stream.of(given.split(","))
-                .map(one -> option != null ? address(one.strip(), null) : address(null, one))
+        boolean variableSet = variable != null && !variable.isBlank();
+        String value = option != null ? option : variableSet ? variable : DEFAULT_URL;
+        return Stream.of(value.split(","))
+                .map(entry -> option != null ? address(entry.strip(), null) : address(null, entry))
                 .toList();
     }
 
@@ -57,23 +57,23 @@ public final class ClusterOptions {
      * @param variable the value of the environment variable; null or blank if unset
      */
     static URI address(String option, String variable) {
-        boolean named = variable != null && !variable.isBlank();
-        String given = option != null ? option : named ? variable.strip() : LOCAL;
-        String origin = option != null ? "--cluster" : VARIABLE;
+        boolean variableSet = variable != null && !variable.isBlank();
+        String value = option != null ? option : variableSet ? variable.strip() : DEFAULT_URL;
+        String origin = option != null ? "--cluster" : CLUSTER_VARIABLE;
         try {
-            URI uri = URI.create(given.endsWith("/") ? given.substring(0, given.length() - 1) : given);
+            URI uri = URI.create(value.endsWith("/") ? value.substring(0, value.length() - 1) : value);
             boolean http = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
             if (http && uri.getHost() != null && uri.getQuery() == null) {
                 return uri;
             }
         } catch (IllegalArgumentException e) {
-            throw wrong(origin, given, e);
+            throw invalidUrl(origin, value, e);
         }
-        throw wrong(origin, given, null);
+        throw invalidUrl(origin, value, null);
     }
 
-    private static CommandFailure wrong(String origin, String given, Throwable cause) {
+    private static CommandFailure invalidUrl(String origin, String value, Throwable cause) {
         return new CommandFailure(
-                CommandFailure.USAGE, origin + " '" + given + "' is not a valid URL: give one such as " + LOCAL, cause);
+                CommandFailure.USAGE, origin + " '" + value + "' is not a valid URL: give one such as " + DEFAULT_URL, cause);
     }
 }

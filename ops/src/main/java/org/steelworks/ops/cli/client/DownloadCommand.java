@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
         description = "Download a job's latest model as a Hugging Face folder, or the job's results.",
         mixinStandardHelpOptions = true)
 public final class DownloadCommand implements Callable<Integer> {
-    private static final int MOST_RESTARTS = 5;
+    private static final int MAX_RESTARTS = 5;
 
     @Spec
     private CommandSpec spec;
@@ -67,7 +67,7 @@ public final class DownloadCommand implements Callable<Integer> {
                 download(client, target);
                 break;
             } catch (ArchiveStream.Changed e) {
-                if (restarts == MOST_RESTARTS) {
+                if (restarts == MAX_RESTARTS) {
                     throw new CommandFailure(
                             CommandFailure.FAILED, e.getMessage() + ": try again after the job has ended", e);
                 }
@@ -84,7 +84,7 @@ public final class DownloadCommand implements Callable<Integer> {
     private void download(ApiClient client, Path target) throws IOException {
         String title = name == null ? target.getFileName().toString() : name;
         String query = "dtype=" + dtype + "&name=" + URLEncoder.encode(title, StandardCharsets.UTF_8);
-        try (ArchiveStream archive = new ArchiveStream(more -> client.download(id, query + more), err());
+        try (ArchiveStream archive = new ArchiveStream(extraQuery -> client.download(id, query + extraQuery), err());
                 DownloadFolder folder = new DownloadFolder(target, archive.size())) {
             archive.notes().forEach(err()::println);
             String total = Hub.size(archive.size());
@@ -112,9 +112,9 @@ public final class DownloadCommand implements Callable<Integer> {
                 TimeUnit.SECONDS.sleep(1);
                 try {
                     job = client.job(id);
-                    outage.over();
+                    outage.onSuccess();
                 } catch (CommandFailure e) {
-                    outage.lost(e);
+                    outage.onFailure(e);
                 }
             }
         }

@@ -28,7 +28,7 @@ import org.steelworks.ops.remote.hub.Hub;
 final class DownloadFolder implements Closeable {
     private static final String PREFIX = ".steel-download-";
     private static final Pattern TEMPORARY = Pattern.compile(Pattern.quote(PREFIX) + "([0-9]{1,10})-[0-9a-f]+");
-    private static final int PIECE_BYTES = 512 << 10;
+    private static final int BUFFER_BYTES = 512 << 10;
 
     private final Path target;
     private final Store store;
@@ -57,11 +57,11 @@ final class DownloadFolder implements Closeable {
     /** Removes the temporary folders that killed downloads to the same target left. */
     private void removeAbandoned(String suffix) throws IOException {
         for (String name : store.list("")) {
-            Matcher left = TEMPORARY.matcher(name);
-            if (left.matches()
+            Matcher matcher = TEMPORARY.matcher(name);
+            if (matcher.matches()
                     && name.endsWith("-" + suffix)
                     && (name.equals(temporary)
-                            || ProcessHandle.of(Long.parseLong(left.group(1))).isEmpty())) {
+                            || ProcessHandle.of(Long.parseLong(matcher.group(1))).isEmpty())) {
                 store.delete(name);
             }
         }
@@ -90,15 +90,15 @@ final class DownloadFolder implements Closeable {
     int unpack(InputStream archive, Runnable progress) throws IOException {
         TarArchiveInputStream tar = new TarArchiveInputStream(archive, "UTF-8");
         Set<String> folders = new LinkedHashSet<>();
-        byte[] piece = new byte[PIECE_BYTES];
+        byte[] buffer = new byte[BUFFER_BYTES];
         int files = 0;
         for (TarArchiveEntry entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry(), files++) {
             String file = temporary + "/" + name(entry);
             String folder = file.substring(0, file.lastIndexOf('/'));
             folders.add(folder);
             try (Store.Output out = create(folder, file, entry)) {
-                for (int count = tar.read(piece); count >= 0; count = tar.read(piece)) {
-                    out.write(ByteBuffer.wrap(piece, 0, count));
+                for (int count = tar.read(buffer); count >= 0; count = tar.read(buffer)) {
+                    out.write(ByteBuffer.wrap(buffer, 0, count));
                     progress.run();
                 }
                 out.sync();
@@ -123,10 +123,10 @@ final class DownloadFolder implements Closeable {
         return String.join("/", parts.subList(1, parts.size()));
     }
 
-    private static CommandFailure unsafe(TarArchiveEntry entry, String why) {
+    private static CommandFailure unsafe(TarArchiveEntry entry, String reason) {
         return new CommandFailure(
                 CommandFailure.FAILED,
-                "the cluster sent '" + entry.getName().replaceAll("\\p{Cntrl}", "?") + "', which " + why
+                "the cluster sent '" + entry.getName().replaceAll("\\p{Cntrl}", "?") + "', which " + reason
                         + ". Nothing was kept; check --cluster and tell its administrator");
     }
 

@@ -34,8 +34,8 @@ public final class DrainCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        String told = cluster.client().drain(node, !undo).path("reason").asText();
-        spec.commandLine().getErr().println(Character.toUpperCase(told.charAt(0)) + told.substring(1));
+        String message = cluster.client().drain(node, !undo).path("reason").asText();
+        spec.commandLine().getErr().println(Character.toUpperCase(message.charAt(0)) + message.substring(1));
         return 0;
     }
 }

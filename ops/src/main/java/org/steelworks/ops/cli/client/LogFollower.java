@@ -10,8 +10,8 @@ import org.steelworks.ops.cli.console.CommandFailure;
 
 /** Prints a job's log as it grows. It tracks the byte offset, so a lost connection neither drops nor repeats output. */
 final class LogFollower {
-    private static final Set<String> ENDED = Set.of("stopped", "failed", "succeeded");
-    private static final long LOOK_AGAIN_MS = 300;
+    private static final Set<String> FINAL_STATES = Set.of("stopped", "failed", "succeeded");
+    private static final long POLL_INTERVAL_MS = 300;
 
     private final ApiClient client;
     private final String id;
@@ -27,7 +27,7 @@ final class LogFollower {
     }
 
     /** Prints the log as it is now. */
-    void once() {
+    void printAvailable() {
         while (print(true)) {
             out.flush();
         }
@@ -48,22 +48,22 @@ final class LogFollower {
                 if (ended) {
                     return job;
                 }
-                outage.over();
-                TimeUnit.MILLISECONDS.sleep(LOOK_AGAIN_MS);
+                outage.onSuccess();
+                TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
             } catch (CommandFailure failure) {
-                outage.lost(failure);
+                outage.onFailure(failure);
             }
         }
     }
 
     static boolean ended(JsonNode job) {
-        return ENDED.contains(job.path("state").asText().toLowerCase(Locale.ROOT));
+        return FINAL_STATES.contains(job.path("state").asText().toLowerCase(Locale.ROOT));
     }
 
     /** Prints the next chunk. Returns false if there was nothing to print. */
     private boolean print(boolean last) {
         byte[] bytes = client.log(id, offset);
-        int length = wholeCharacters(bytes);
+        int length = completeUtf8Length(bytes);
         if (length == 0 && last) {
             length = bytes.length;
         }
@@ -73,15 +73,15 @@ final class LogFollower {
     }
 
     /** Returns the length of the longest prefix that does not end inside a UTF-8 character. */
-    static int wholeCharacters(byte[] bytes) {
-        int at = bytes.length;
+    static int completeUtf8Length(byte[] bytes) {
+        int length = bytes.length;
         for (int back = 1; back <= Math.min(3, bytes.length); back++) {
             int value = bytes[bytes.length - back] & 0xFF;
             int size = value >= 0xF0 ? 4 : value >= 0xE0 ? 3 : value >= 0xC0 ? 2 : 1;
             if (value < 0x80 || value >= 0xC0) {
-                return size > back ? at - back : at;
+                return size > back ? length - back : length;
             }
         }
-        return at;
+        return length;
     }
 }

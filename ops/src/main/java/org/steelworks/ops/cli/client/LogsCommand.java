@@ -32,7 +32,7 @@ public final class LogsCommand implements Callable<Integer> {
         if (follow) {
             log.follow();
         } else {
-            log.once();
+            log.printAvailable();
         }
         return 0;
     }

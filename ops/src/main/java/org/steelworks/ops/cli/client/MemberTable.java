@@ -70,14 +70,14 @@ final class MemberTable {
     }
 
     private static String memory(JsonNode machine) {
-        long all = machine.path("memory_bytes").asLong();
-        return all == 0
+        long totalBytes = machine.path("memory_bytes").asLong();
+        return totalBytes == 0
                 ? "-"
                 : String.format(
                         Locale.ROOT,
                         "%.1f of %.1f GiB",
                         machine.path("memory_free_bytes").asLong() / GIB,
-                        all / GIB);
+                        totalBytes / GIB);
     }
 
     private static String devices(JsonNode machine) {

@@ -10,33 +10,33 @@ final class Outage {
     private static final long GIVE_UP_NS = TimeUnit.MINUTES.toNanos(5);
 
     private final PrintWriter notes;
-    private final String after;
+    private final String recoveryNote;
     private long sinceNs;
 
-    /** @param after the part of the message that says what happens when the cluster is reachable again */
-    Outage(PrintWriter notes, String after) {
+    /** @param recoveryNote the part of the message that says what happens when the cluster is reachable again */
+    Outage(PrintWriter notes, String recoveryNote) {
         this.notes = notes;
-        this.after = after;
+        this.recoveryNote = recoveryNote;
     }
 
     /**
      * Waits a second before the caller retries. Rethrows the failure if it is not an outage, or if the outage has
      * lasted too long.
      */
-    void lost(CommandFailure failure) throws InterruptedException {
+    void onFailure(CommandFailure failure) throws InterruptedException {
         if (failure.exitCode() != CommandFailure.UNREACHABLE
                 || (sinceNs != 0 && System.nanoTime() - sinceNs > GIVE_UP_NS)) {
             throw failure;
         }
         if (sinceNs == 0) {
-            notes.println("The cluster does not answer; trying for 5 minutes, " + after + ".");
+            notes.println("The cluster does not answer; trying for 5 minutes, " + recoveryNote + ".");
             sinceNs = System.nanoTime();
         }
         TimeUnit.MILLISECONDS.sleep(RETRY_MS);
     }
 
     /** Records a successful request, which ends any outage. */
-    void over() {
+    void onSuccess() {
         if (sinceNs != 0) {
             notes.println("The cluster answers again.");
             sinceNs = 0;

@@ -22,10 +22,10 @@ final class RecipeInputs {
     }
 
     private static Stream<RecipeUse.File> uses(Recipe recipe) {
-        RecipeUses.StageFiles none = (key, file, parser) -> {
+        RecipeUses.StageFiles noStageFiles = (key, file, parser) -> {
             throw new IllegalStateException("a resolved recipe names the file of " + key);
         };
-        return RecipeUses.of(recipe.resolvedYaml(), "recipe", Path.of("/"), none).stream()
+        return RecipeUses.of(recipe.resolvedYaml(), "recipe", Path.of("/"), noStageFiles).stream()
                 .filter(RecipeUse.File.class::isInstance)
                 .map(RecipeUse.File.class::cast)
                 .filter(file ->
@@ -33,27 +33,27 @@ final class RecipeInputs {
     }
 
     /** Replaces input paths in the recipe's text according to the map. {@link Recipe#spec} keeps the local paths. */
-    static Recipe moved(Recipe recipe, Map<String, String> places) {
-        return moved(recipe, "", uses(recipe).map(RecipeUse.File::key).collect(Collectors.toSet()), places);
+    static Recipe remapPaths(Recipe recipe, Map<String, String> remotePaths) {
+        return remapPaths(recipe, "", uses(recipe).map(RecipeUse.File::key).collect(Collectors.toSet()), remotePaths);
     }
 
-    private static Recipe moved(Recipe recipe, String prefix, Set<String> keys, Map<String, String> places) {
+    private static Recipe remapPaths(Recipe recipe, String prefix, Set<String> keys, Map<String, String> remotePaths) {
         List<Setting> settings = recipe.settings().stream()
-                .map(setting -> keys.contains(prefix + setting.key()) ? moved(setting, places) : setting)
+                .map(setting -> keys.contains(prefix + setting.key()) ? remapPaths(setting, remotePaths) : setting)
                 .toList();
         List<Recipe> stages = IntStream.range(0, recipe.stages().size())
-                .mapToObj(i -> moved(recipe.stages().get(i), "stages." + (i + 1) + ".", keys, places))
+                .mapToObj(i -> remapPaths(recipe.stages().get(i), "stages." + (i + 1) + ".", keys, remotePaths))
                 .toList();
         return new Recipe(recipe.spec(), settings, stages);
     }
 
     /** A resolved recipe writes each path as a JSON string. */
-    private static Setting moved(Setting setting, Map<String, String> places) {
+    private static Setting remapPaths(Setting setting, Map<String, String> remotePaths) {
         String text = setting.text();
-        for (Map.Entry<String, String> place : places.entrySet()) {
+        for (Map.Entry<String, String> mapping : remotePaths.entrySet()) {
             text = text.replace(
-                    TextNode.valueOf(place.getKey()).toString(),
-                    TextNode.valueOf(place.getValue()).toString());
+                    TextNode.valueOf(mapping.getKey()).toString(),
+                    TextNode.valueOf(mapping.getValue()).toString());
         }
         return new Setting(setting.key(), text, setting.origin(), setting.hub(), setting.notOnHub());
     }

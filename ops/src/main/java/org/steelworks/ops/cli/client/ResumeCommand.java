@@ -21,7 +21,7 @@ public final class ResumeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         return job.change("resume", body -> {
-            if (chapter.asked()) {
+            if (chapter.requested()) {
                 body.put("new_chapter", true);
             }
         });

@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true)
 public final class SubmitCommand implements Callable<Integer> {
-    private static final Pattern PLACE = Pattern.compile("(?m)^recipe:([0-9]{1,6})");
+    private static final Pattern LOCATION_PATTERN = Pattern.compile("(?m)^recipe:([0-9]{1,6})");
     private static final String ORIGIN = "  # ";
 
     @Spec
@@ -79,17 +79,17 @@ public final class SubmitCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
-        HubRecipes.warnOfMissing(spec, read);
+        Recipe resolved = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
+        HubRecipes.warnOfMissing(spec, resolved);
         ApiClient client = cluster.client();
-        Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(read));
+        Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(resolved));
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("name", name != null ? name : stem(recipe.file()));
         body.put("priority", priority);
         if (dir != null) {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }
-        JsonNode job = submitted(client, body, read, uploaded);
+        JsonNode job = submitWithFallbacks(client, body, resolved, uploaded);
         job.path("unchecked")
                 .forEach(unchecked -> spec.commandLine().getErr().println("not checked: " + unchecked.asText()));
         for (JsonNode examples : job.path("examples")) {
@@ -99,12 +99,12 @@ public final class SubmitCommand implements Callable<Integer> {
         String id = job.path("id").asText();
         spec.commandLine().getOut().println(id);
         spec.commandLine().getOut().flush();
-        RecipeWarnings.print(read, id, status(client), spec.commandLine().getErr());
+        RecipeWarnings.print(resolved, id, status(client), spec.commandLine().getErr());
         // only a new job has a report of its examples; a repeated key may name a job with the earlier default weights
         if (key == null
                 || job.has("examples")
-                || WeightDefault.ofEarlierVersions(read).equals(read)) {
-            RecipePasses.ofJob(read).forEach(spec.commandLine().getErr()::println);
+                || WeightDefault.ofEarlierVersions(resolved).equals(resolved)) {
+            RecipePasses.ofJob(resolved).forEach(spec.commandLine().getErr()::println);
         }
         return follow ? follow(client, id) : 0;
     }
@@ -125,74 +125,74 @@ public final class SubmitCommand implements Callable<Integer> {
      * Earlier versions sent the recipe without uploads, and with other default weights and template. If the key is taken, those forms are
      * tried too. They cannot create a job, because the key is taken.
      */
-    private JsonNode submitted(ApiClient client, ObjectNode body, Recipe read, Map<String, String> uploaded) {
-        Recipe sent = RecipeInputs.moved(read, uploaded);
-        Recipe weighted = WeightDefault.ofEarlierVersions(read);
+    private JsonNode submitWithFallbacks(ApiClient client, ObjectNode body, Recipe resolved, Map<String, String> uploaded) {
+        Recipe sent = RecipeInputs.remapPaths(resolved, uploaded);
+        Recipe weighted = WeightDefault.ofEarlierVersions(resolved);
         List<Recipe> forms = List.of(
                 sent,
-                read,
-                RecipeInputs.moved(weighted, uploaded),
+                resolved,
+                RecipeInputs.remapPaths(weighted, uploaded),
                 weighted,
                 TemplateDefault.ofEarlierVersions(weighted));
-        CommandFailure first = null;
+        CommandFailure firstFailure = null;
         for (String form : forms.stream().map(Recipe::resolvedYaml).distinct().toList()) {
             try {
                 return client.submit(body.put("recipe", form), key);
             } catch (CommandFailure refused) {
-                first = first == null ? refused : first;
+                firstFailure = firstFailure == null ? refused : firstFailure;
                 if (!refused.getMessage().contains("[" + JobAnswer.Cause.KEY_REUSED.number() + "]")) {
-                    throw new CommandFailure(refused.exitCode(), placed(refused.getMessage(), sent), refused);
+                    throw new CommandFailure(refused.exitCode(), withSourceLocations(refused.getMessage(), sent), refused);
                 }
             }
         }
-        throw first;
+        throw firstFailure;
     }
 
     /**
      * Maps line numbers in the server's message from the resolved recipe, which the user has not seen, to the user's
      * file.
      */
-    static String placed(String message, Recipe read) {
-        String[] lines = read.resolvedWithOrigins().split("\n");
-        return PLACE.matcher(message).replaceAll(place -> {
-            int line = Integer.parseInt(place.group(1)) - 1;
+    static String withSourceLocations(String message, Recipe resolved) {
+        String[] lines = resolved.resolvedWithOrigins().split("\n");
+        return LOCATION_PATTERN.matcher(message).replaceAll(match -> {
+            int line = Integer.parseInt(match.group(1)) - 1;
             int origin = line < lines.length ? lines[line].lastIndexOf(ORIGIN) : -1;
             return Matcher.quoteReplacement(
                     origin < 0
-                            ? place.group()
+                            ? match.group()
                             : lines[line].substring(origin + ORIGIN.length()).replaceFirst("^file ", ""));
         });
     }
 
     private static String stem(Path file) {
-        String whole = file.getFileName().toString();
-        int dot = whole.lastIndexOf('.');
-        return dot > 0 ? whole.substring(0, dot) : whole;
+        String fileName = file.getFileName().toString();
+        int dot = fileName.lastIndexOf('.');
+        return dot > 0 ? fileName.substring(0, dot) : fileName;
     }
 
     private int follow(ApiClient client, String id) throws InterruptedException {
-        JsonNode end = new LogFollower(
+        JsonNode finalStatus = new LogFollower(
                         client,
                         id,
                         spec.commandLine().getErr(),
                         spec.commandLine().getErr())
                 .follow();
-        String state = end.path("state").asText();
+        String state = finalStatus.path("state").asText();
         if (state.equals("failed")) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    "job " + id + " failed at " + place(end) + ": "
-                            + end.path("reason").asText());
+                    "job " + id + " failed at " + position(finalStatus) + ": "
+                            + finalStatus.path("reason").asText());
         }
         spec.commandLine()
                 .getErr()
-                .println("Job " + id + " " + state + " at " + place(end) + ", files in "
-                        + end.path("dir").asText());
+                .println("Job " + id + " " + state + " at " + position(finalStatus) + ", files in "
+                        + finalStatus.path("dir").asText());
         return 0;
     }
 
-    private static String place(JsonNode job) {
-        return RunKind.ofJob(job.path("kind").asText()).progress() + " "
+    private static String position(JsonNode job) {
+        return RunKind.ofJob(job.path("kind").asText()).progressUnit() + " "
                 + job.path("step").asLong();
     }
 }

@@ -103,14 +103,14 @@ public final class TokenCommand implements Runnable {
                                     "--upload-quota is '" + uploadQuota
                                             + "': give a whole number with MiB, GiB or TiB")));
         }
-        JsonNode made = cluster.client().makeToken(body);
-        spec.commandLine().getOut().println(made.path("token").asText());
+        JsonNode created = cluster.client().createToken(body);
+        spec.commandLine().getOut().println(created.path("token").asText());
         spec.commandLine()
                 .getErr()
-                .println("Token " + made.path("id").asText() + " for " + name + " as " + role.word()
-                        + (made.path("expires").isNull()
+                .println("Token " + created.path("id").asText() + " for " + name + " as " + role.word()
+                        + (created.path("expires").isNull()
                                 ? ""
-                                : ", until " + made.path("expires").asText())
+                                : ", until " + created.path("expires").asText())
                         + ". Save it now: it is shown only once. To use it, set STEEL_TOKEN");
         return 0;
     }

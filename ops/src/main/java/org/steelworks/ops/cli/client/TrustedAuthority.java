@@ -23,15 +23,15 @@ final class TrustedAuthority {
      * Trusts the given CA file, or else the file named by the environment variable. Returns null if neither is set,
      * which selects Java's default trust store.
      */
-    static SSLContext find(Path given, String variable) {
-        if (given != null) {
-            return of(given, "--ca");
+    static SSLContext find(Path caFile, String variable) {
+        if (caFile != null) {
+            return of(caFile, "--ca");
         }
         return variable == null || variable.isBlank() ? null : of(Path.of(variable.strip()), VARIABLE);
     }
 
-    static SSLContext find(Path given) {
-        return find(given, System.getenv(VARIABLE));
+    static SSLContext find(Path caFile) {
+        return find(caFile, System.getenv(VARIABLE));
     }
 
     private static SSLContext of(Path file, String origin) {
@@ -41,15 +41,15 @@ final class TrustedAuthority {
             if (certificates.isEmpty()) {
                 throw new GeneralSecurityException("the file contains no certificate");
             }
-            KeyStore trusted = KeyStore.getInstance("PKCS12");
-            trusted.load(null, null);
+            KeyStore trustStore = KeyStore.getInstance("PKCS12");
+            trustStore.load(null, null);
             for (Certificate certificate : certificates) {
-                trusted.setCertificateEntry("authority-" + trusted.size(), certificate);
+                trustStore.setCertificateEntry("authority-" + trustStore.size(), certificate);
             }
-            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-            trust.init(trusted);
+            TrustManagerFactory trustManagers = TrustManagerFactory.getInstance("PKIX");
+            trustManagers.init(trustStore);
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, trust.getTrustManagers(), null);
+            context.init(null, trustManagers.getTrustManagers(), null);
             return context;
         } catch (IOException | GeneralSecurityException e) {
             throw new CommandFailure(

@@ -47,18 +47,18 @@ public final class UploadOptions {
             if (never || !Files.exists(path)) {
                 continue;
             }
-            JsonNode there;
+            JsonNode remoteInfo;
             try {
-                there = client.inPlace(path, LocalFiles.identity(path));
+                remoteInfo = client.inPlace(path, LocalFiles.identity(path));
             } catch (CommandFailure failure) {
-                if (Uploader.is(failure, ErrorCode.NO_SUCH_ROUTE)) {
+                if (Uploader.hasCode(failure, ErrorCode.NO_SUCH_ROUTE)) {
                     // earlier releases do not support uploads
                     return Map.of();
                 }
                 throw failure;
             }
-            long quota = there.path("quota_bytes").asLong();
-            toUpload(path, there).ifPresent(local -> needed.add(withinQuota(local, quota)));
+            long quota = remoteInfo.path("quota_bytes").asLong();
+            toUpload(path, remoteInfo).ifPresent(local -> needed.add(withinQuota(local, quota)));
         }
         try {
             return new Uploader(command, client).send(needed);
@@ -84,8 +84,8 @@ public final class UploadOptions {
      * Returns the files to upload, or empty if the job can read the path in place. A path that cannot be uploaded is
      * read in place if the cluster can read it.
      */
-    private static Optional<LocalFiles> toUpload(Path path, JsonNode there) throws IOException {
-        if (there.path("same_file").asBoolean()) {
+    private static Optional<LocalFiles> toUpload(Path path, JsonNode remoteInfo) throws IOException {
+        if (remoteInfo.path("same_file").asBoolean()) {
             return Optional.empty();
         }
         try {
@@ -94,9 +94,9 @@ public final class UploadOptions {
             if (local.files().isEmpty()) {
                 throw new UploadRefused(UploadRefused.Reason.INVALID, path + " has no files", "Correct the path");
             }
-            return local.listing().equals(there.path("listing").asText()) ? Optional.empty() : Optional.of(local);
+            return local.listing().equals(remoteInfo.path("listing").asText()) ? Optional.empty() : Optional.of(local);
         } catch (UploadRefused e) {
-            if (there.path("readable").asBoolean()) {
+            if (remoteInfo.path("readable").asBoolean()) {
                 return Optional.empty();
             }
             throw refused(e);

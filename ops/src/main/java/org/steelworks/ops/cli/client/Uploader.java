@@ -27,18 +27,18 @@ record Uploader(CommandSpec command, ApiClient client) {
     /** Failures in a row with no byte stored between them. The pauses double from 1 s, to about a minute in all. */
     private static final int RETRIES = 6;
 
-    private static final Duration WHILE_BUSY = Duration.ofSeconds(1);
+    private static final Duration BUSY_POLL_INTERVAL = Duration.ofSeconds(1);
 
     private record Upload(LocalFiles local, UploadManifest manifest) {}
 
     /** @return for each local path, the path of its upload on the cluster */
-    Map<String, String> send(List<LocalFiles> all) throws IOException, InterruptedException {
+    Map<String, String> send(List<LocalFiles> inputs) throws IOException, InterruptedException {
         List<Upload> uploads = new ArrayList<>();
-        for (LocalFiles local : all) {
-            uploads.add(new Upload(local, hashed(local)));
+        for (LocalFiles local : inputs) {
+            uploads.add(new Upload(local, buildManifest(local)));
         }
         List<Upload> unfinished = new ArrayList<>();
-        Map<String, String> places = new LinkedHashMap<>();
+        Map<String, String> remotePaths = new LinkedHashMap<>();
         try {
             // all are announced first, so that a quota or a full disk refuses them before a byte is sent
             for (Upload upload : uploads) {
@@ -48,10 +48,10 @@ record Uploader(CommandSpec command, ApiClient client) {
             }
             for (Upload upload : uploads) {
                 Path root = upload.local().root();
-                places.put(root.toString(), complete(upload) + "/" + root.getFileName());
+                remotePaths.put(root.toString(), complete(upload) + "/" + root.getFileName());
                 unfinished.remove(upload);
             }
-            return places;
+            return remotePaths;
         } catch (CommandFailure failure) {
             if (failure.exitCode() != CommandFailure.UNREACHABLE && failure.exitCode() != CommandFailure.INTERRUPTED) {
                 unfinished.forEach(upload -> discard(upload, failure));
@@ -60,7 +60,7 @@ record Uploader(CommandSpec command, ApiClient client) {
         }
     }
 
-    private UploadManifest hashed(LocalFiles local) throws IOException {
+    private UploadManifest buildManifest(LocalFiles local) throws IOException {
         long total = local.bytes();
         long[] done = {0};
         try (ProgressLine line =
@@ -77,7 +77,7 @@ record Uploader(CommandSpec command, ApiClient client) {
             if (failure.exitCode() == CommandFailure.UNREACHABLE) {
                 return true;
             }
-            throw named(upload, failure, "");
+            throw withUploadPath(upload, failure, "");
         }
     }
 
@@ -108,7 +108,7 @@ record Uploader(CommandSpec command, ApiClient client) {
                     JsonNode state = declare(upload);
                     long done = total - missingBytes(state);
                     if (stored < 0) {
-                        Invocation.of(command).note(introduction(upload, state, done));
+                        Invocation.of(command).note(startMessage(upload, state, done));
                     }
                     if (done > stored) {
                         stored = done;
@@ -120,7 +120,7 @@ record Uploader(CommandSpec command, ApiClient client) {
                     if (state.path("busy").asBoolean()) {
                         line.show(
                                 done, total, done < total ? "waiting for another transfer" : "copying to other nodes");
-                        TimeUnit.MILLISECONDS.sleep(WHILE_BUSY.toMillis());
+                        TimeUnit.MILLISECONDS.sleep(BUSY_POLL_INTERVAL.toMillis());
                     } else {
                         sendMissing(upload, state, line);
                     }
@@ -139,14 +139,14 @@ record Uploader(CommandSpec command, ApiClient client) {
         return bytes;
     }
 
-    private static String introduction(Upload upload, JsonNode state, long done) {
+    private static String startMessage(Upload upload, JsonNode state, long done) {
         int files = upload.manifest().files().size();
-        String what = upload.local().root() + " (" + (files == 1 ? "" : files + " files, ")
+        String description = upload.local().root() + " (" + (files == 1 ? "" : files + " files, ")
                 + ByteSize.text(upload.manifest().bytes()) + ")";
         if (state.path("missing").isEmpty()) {
-            return "Already uploaded: " + what;
+            return "Already uploaded: " + description;
         }
-        return "Uploading " + what + (done == 0 ? "" : "; the cluster already has " + ByteSize.text(done));
+        return "Uploading " + description + (done == 0 ? "" : "; the cluster already has " + ByteSize.text(done));
     }
 
     private void sendMissing(Upload upload, JsonNode state, ProgressLine line) throws IOException {
@@ -177,7 +177,7 @@ record Uploader(CommandSpec command, ApiClient client) {
                                         ByteSize.text(before + sent) + " of " + ByteSize.text(total))));
             } catch (CommandFailure failure) {
                 // a resumed file may be corrupt after a power cut; the server has now discarded it, so retry
-                if (offset == 0 || !is(failure, ErrorCode.WRONG_CONTENT)) {
+                if (offset == 0 || !hasCode(failure, ErrorCode.WRONG_CONTENT)) {
                     throw failure;
                 }
             }
@@ -186,16 +186,16 @@ record Uploader(CommandSpec command, ApiClient client) {
     }
 
     private void pauseOrFail(Upload upload, CommandFailure failure, int failures) throws InterruptedException {
-        boolean passing = failure.exitCode() == CommandFailure.UNREACHABLE
+        boolean retryable = failure.exitCode() == CommandFailure.UNREACHABLE
                 || Stream.of(ErrorCode.UPLOAD_CONFLICT, ErrorCode.NO_SUCH_UPLOAD, ErrorCode.TOO_SLOW)
-                        .anyMatch(code -> is(failure, code));
-        if (!passing) {
-            throw named(upload, failure, "");
+                        .anyMatch(code -> hasCode(failure, code));
+        if (!retryable) {
+            throw withUploadPath(upload, failure, "");
         }
         if (failures == RETRIES) {
             throw new CommandFailure(
                     CommandFailure.UNREACHABLE,
-                    named(upload, failure, ". Repeat the command to resume the upload")
+                    withUploadPath(upload, failure, ". Repeat the command to resume the upload")
                             .getMessage(),
                     failure);
         }
@@ -205,14 +205,14 @@ record Uploader(CommandSpec command, ApiClient client) {
         TimeUnit.SECONDS.sleep(1L << failures);
     }
 
-    static boolean is(CommandFailure failure, ErrorCode code) {
+    static boolean hasCode(CommandFailure failure, ErrorCode code) {
         return failure.getMessage().contains("[" + code.number() + "]");
     }
 
-    private static CommandFailure named(Upload upload, CommandFailure failure, String more) {
+    private static CommandFailure withUploadPath(Upload upload, CommandFailure failure, String suffix) {
         return new CommandFailure(
                 failure.exitCode(),
-                upload.local().root() + " was not uploaded: " + failure.getMessage() + more,
+                upload.local().root() + " was not uploaded: " + failure.getMessage() + suffix,
                 failure);
     }
 }

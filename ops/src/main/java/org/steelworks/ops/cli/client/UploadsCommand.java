@@ -34,14 +34,14 @@ public final class UploadsCommand implements Runnable {
     @Command(name = "ls", description = "List your uploads and your quota.", mixinStandardHelpOptions = true)
     int ls(@Mixin ClusterOptions cluster, @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
-        JsonNode told = cluster.client().at(ApiClient.UPLOADS);
+        JsonNode response = cluster.client().get(ApiClient.UPLOADS);
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
-            out.println(told.toPrettyString());
+            out.println(response.toPrettyString());
             return 0;
         }
         out.printf(ROW, "ID", "SIZE", "KEPT", "NAME");
-        for (JsonNode upload : told.path("uploads")) {
+        for (JsonNode upload : response.path("uploads")) {
             List<String> jobs = new ArrayList<>();
             upload.path("jobs").forEach(job -> jobs.add(job.asText()));
             out.printf(
@@ -51,8 +51,8 @@ public final class UploadsCommand implements Runnable {
                     jobs.isEmpty() ? "until " + upload.path("expires").asText() : "for " + String.join(", ", jobs),
                     upload.path("name").asText() + (upload.path("complete").asBoolean() ? "" : " (incomplete)"));
         }
-        out.println(ByteSize.text(told.path("used_bytes").asLong()) + " of "
-                + ByteSize.text(told.path("quota_bytes").asLong()) + " used");
+        out.println(ByteSize.text(response.path("used_bytes").asLong()) + " of "
+                + ByteSize.text(response.path("quota_bytes").asLong()) + " used");
         return 0;
     }
 

@@ -28,22 +28,22 @@ public final class UserToken {
     }
 
     /** Reads the token from the given file, else from {@code STEEL_TOKEN}, else from the user's token file. */
-    public static Found find(Path given) throws IOException {
+    public static Found find(Path tokenFile) throws IOException {
         String environment = System.getenv(VARIABLE);
-        if (given == null && environment != null && !environment.isBlank()) {
-            return new Found(checked(environment, VARIABLE), VARIABLE);
+        if (tokenFile == null && environment != null && !environment.isBlank()) {
+            return new Found(validate(environment, VARIABLE), VARIABLE);
         }
-        Path file = given == null ? file() : given;
-        if (given == null && !Files.exists(file)) {
+        Path file = tokenFile == null ? file() : tokenFile;
+        if (tokenFile == null && !Files.exists(file)) {
             throw new CommandFailure(
                     CommandFailure.UNAUTHORISED,
                     "there is no token: set " + VARIABLE + ", or give --token-file FILE (steel up prints the file's"
                             + " name and copies it to " + file + ")");
         }
-        return new Found(checked(Files.readString(file), file.toString()), file.toString());
+        return new Found(validate(Files.readString(file), file.toString()), file.toString());
     }
 
-    private static String checked(String text, String origin) {
+    private static String validate(String text, String origin) {
         String token = text.strip();
         if (!token.matches("[!-~]{1,4096}")) {
             throw new CommandFailure(
@@ -65,13 +65,13 @@ public final class UserToken {
             return null;
         }
         Files.createDirectories(file.getParent());
-        String told = null;
+        String notice = null;
         if (Files.exists(file)) {
-            Path before = file.resolveSibling("token.before");
-            Disk.rename(file, before);
-            told = file + " held the token of another cluster, which is now in " + before;
+            Path backup = file.resolveSibling("token.before");
+            Disk.rename(file, backup);
+            notice = file + " held the token of another cluster, which is now in " + backup;
         }
         Secrets.replace(file, token.getBytes(StandardCharsets.UTF_8));
-        return told;
+        return notice;
     }
 }

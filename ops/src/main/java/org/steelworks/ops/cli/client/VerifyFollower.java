@@ -15,18 +15,18 @@ import org.steelworks.ops.node.wiring.EndSignals;
  * verification job.
  */
 public record VerifyFollower(ApiClient client, String run, PrintWriter out, PrintWriter notes) {
-    private static final long LOOK_AGAIN_MS = 300;
+    private static final long POLL_INTERVAL_MS = 300;
 
     /**
      * Whether an argument has the form of a job ID.
      *
-     * @param word the argument, such as {@code pretrain-0003}
+     * @param argument the argument, such as {@code pretrain-0003}
      */
-    public static boolean isJob(String word) {
-        int dash = word.lastIndexOf('-');
+    public static boolean isJob(String argument) {
+        int dash = argument.lastIndexOf('-');
         return dash > 0
-                && word.substring(dash + 1).matches("[0-9]{1,18}")
-                && RunKind.of(word.substring(0, dash)).isPresent();
+                && argument.substring(dash + 1).matches("[0-9]{1,18}")
+                && RunKind.of(argument.substring(0, dash)).isPresent();
     }
 
     /**
@@ -36,30 +36,30 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
      * @return the exit code
      */
     public int verify(long from, Long to, ProgressLine progress) throws InterruptedException {
-        JsonNode trained = client.job(run);
-        if (!RunKind.ofJob(trained.path("kind").asText()).trains()) {
+        JsonNode trainingJob = client.job(run);
+        if (!RunKind.ofJob(trainingJob.path("kind").asText()).trains()) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "job " + run + " is of kind " + trained.path("kind").asText()
+                    "job " + run + " is of kind " + trainingJob.path("kind").asText()
                             + ", which has no ledger: name a job that trains");
         }
         ObjectNode steps = JsonNodeFactory.instance
                 .objectNode()
-                .put("run", trained.path("dir").asText())
+                .put("run", trainingJob.path("dir").asText())
                 .put("from", from);
         if (to != null) {
             steps.put("to", to);
         }
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("recipe", "kind: verify\nverify: " + steps + "\n").put("name", "ledger of " + run);
-        try (EndSignals signals = EndSignals.take()) {
+        try (EndSignals signals = EndSignals.install()) {
             String id = client.submit(body, null).path("id").asText();
             notes.println("job " + id + " verifies " + run);
             try {
                 return verdict(id, follow(id, progress, signals));
-            } catch (EndSignals.EndAsked asked) {
+            } catch (EndSignals.EndAsked interruption) {
                 stop(id);
-                return asked.exitCode();
+                return interruption.exitCode();
             }
         }
     }
@@ -70,7 +70,7 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
             signals.check();
             try {
                 JsonNode job = client.job(id);
-                outage.over();
+                outage.onSuccess();
                 if (LogFollower.ended(job)) {
                     return job;
                 }
@@ -79,9 +79,9 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
                 if (total > 0) {
                     progress.show(done, total, done + "/" + total + " steps");
                 }
-                TimeUnit.MILLISECONDS.sleep(LOOK_AGAIN_MS);
+                TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
             } catch (CommandFailure failure) {
-                outage.lost(failure);
+                outage.onFailure(failure);
             }
         }
     }

@@ -11,9 +11,9 @@ import java.util.function.LongConsumer;
 final class WatchedBody extends FilterInputStream {
     private final long length;
     private final LongConsumer progress;
-    private volatile long taken;
+    private volatile long bytesSent;
 
-    /** @param progress receives {@link #taken} about once a second, on the thread that waits for the response */
+    /** @param progress receives {@link #bytesSent} about once a second, on the thread that waits for the response */
     WatchedBody(InputStream content, long length, LongConsumer progress) {
         super(content);
         this.length = length;
@@ -27,25 +27,25 @@ final class WatchedBody extends FilterInputStream {
     }
 
     /** Reports and returns the number of bytes sent so far. */
-    long taken() {
-        long now = taken;
-        progress.accept(now);
-        return now;
+    long bytesSent() {
+        long count = bytesSent;
+        progress.accept(count);
+        return count;
     }
 
     @Override
     public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        byte[] singleByte = new byte[1];
+        return read(singleByte, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(singleByte[0]);
     }
 
     @Override
-    public synchronized int read(byte[] into, int offset, int most) throws IOException {
-        if (taken == length) {
+    public synchronized int read(byte[] buffer, int offset, int maxBytes) throws IOException {
+        if (bytesSent == length) {
             return -1;
         }
-        int read = in.read(into, offset, (int) Math.min(most, length - taken));
-        taken += Math.max(0, read);
+        int read = in.read(buffer, offset, (int) Math.min(maxBytes, length - bytesSent));
+        bytesSent += Math.max(0, read);
         return read;
     }
 }

@@ -40,7 +40,7 @@ public final class BackupCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no folder " + node);
         }
         try (ProgressLine progress = Invocation.of(spec).progress("saving")) {
-            NodeBackup.write(node, out.toAbsolutePath(), (done, all) -> progress.show(done, all, megabytes(done)));
+            NodeBackup.write(node, out.toAbsolutePath(), (done, total) -> progress.show(done, total, megabytes(done)));
         }
         spec.commandLine().getErr().println(out + ": " + megabytes(Files.size(out)) + " of " + node);
         return 0;

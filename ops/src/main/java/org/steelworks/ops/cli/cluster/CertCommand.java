@@ -55,9 +55,9 @@ import picocli.CommandLine.Spec;
             "    --database postgresql://steel:SECRET@10.0.0.9/steel --jobs-dir /shared/steel"
         })
 public final class CertCommand implements Runnable {
-    private static final String NAME = EnrolmentRule.NAME;
+    private static final String NAME_PATTERN = EnrolmentRule.NAME;
     private static final String CONTROL_FILE = Authority.CONTROL_FILE;
-    private static final int MOST_USES = 100_000;
+    private static final int MAX_USES = 100_000;
 
     /** The option for the certificate authority's folder. */
     static final class Folder {
@@ -183,29 +183,29 @@ public final class CertCommand implements Runnable {
                             + ": give one control node or at least three, each on its own machine; with two, neither has a"
                             + " majority alone");
         }
-        List<String> all = names == null
+        List<String> nodeNames = names == null
                 ? IntStream.rangeClosed(1, hosts.size())
                         .mapToObj(i -> "node-" + i)
                         .toList()
                 : names;
-        if (all.size() != hosts.size() || all.stream().distinct().count() < all.size()) {
+        if (nodeNames.size() != hosts.size() || nodeNames.stream().distinct().count() < nodeNames.size()) {
             throw new CommandFailure(CommandFailure.USAGE, "--name needs a different name for each address of --host");
         }
-        all.forEach(CertCommand::requireName);
+        nodeNames.forEach(CertCommand::requireName);
         JobStorage storage = shared.storage(hosts.size());
-        List<String> control =
+        List<String> controlAddresses =
                 hosts.stream().map(host -> host + ":" + ports.port).toList();
         Authority authority = Authority.create(dir);
-        Files.write(dir.resolve(CONTROL_FILE), control);
+        Files.write(dir.resolve(CONTROL_FILE), controlAddresses);
         for (int i = 0; i < hosts.size(); i++) {
             JoinBundle bundle = JoinBundle.issue(
                     authority,
-                    all.get(i),
+                    nodeNames.get(i),
                     hosts.get(i),
                     ports.port,
                     ports.dataPort,
                     List.of("control", "data", "gpu"),
-                    control,
+                    controlAddresses,
                     storage);
             write(dir, bundle, i == 0);
         }
@@ -243,18 +243,18 @@ public final class CertCommand implements Runnable {
         requireName(name);
         requireHost(host);
         requireWorkerRoles(roles);
-        if (Files.exists(dir.resolve(name + JoinBundle.ENDING))) {
+        if (Files.exists(dir.resolve(name + JoinBundle.EXTENSION))) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    dir.resolve(name + JoinBundle.ENDING)
+                    dir.resolve(name + JoinBundle.EXTENSION)
                             + " already exists: delete it to create a new one for the same machine, or choose another name");
         }
         Authority authority = Authority.open(dir);
-        List<String> control = Files.readAllLines(dir.resolve(CONTROL_FILE));
+        List<String> controlAddresses = Files.readAllLines(dir.resolve(CONTROL_FILE));
         write(
                 dir,
-                JoinBundle.issue(authority, name, host, ports.port, ports.dataPort, roles, control, null),
-                control.get(0).startsWith(host + ":"));
+                JoinBundle.issue(authority, name, host, ports.port, ports.dataPort, roles, controlAddresses, null),
+                controlAddresses.get(0).startsWith(host + ":"));
         return 0;
     }
 
@@ -267,7 +267,7 @@ public final class CertCommand implements Runnable {
         PrintWriter out = spec.commandLine().getOut();
         Renewal.renew(folder.dir).forEach(out::println);
         out.flush();
-        say("Copy each file to its machine and restart the node there, in any order.");
+        printNote("Copy each file to its machine and restart the node there, in any order.");
         return 0;
     }
 
@@ -306,7 +306,7 @@ public final class CertCommand implements Runnable {
                     Path out,
             @Mixin Folder folder)
             throws IOException {
-        CommandFailure.checkRange("--uses", uses, 1, MOST_USES);
+        CommandFailure.checkRange("--uses", uses, 1, MAX_USES);
         requireWorkerRoles(roles);
         if (expires.seconds() == 0) {
             throw new CommandFailure(CommandFailure.USAGE, "--expires is " + expires + ": give a time such as 12h");
@@ -317,13 +317,13 @@ public final class CertCommand implements Runnable {
         }
         Invitation invitation = Invitation.issue(folder.dir, uses, Duration.ofSeconds(expires.seconds()), roles);
         Invitation.Terms terms = invitation.terms();
-        Path file = out == null ? folder.dir.resolve(terms.id() + Invitation.ENDING) : out;
+        Path file = out == null ? folder.dir.resolve(terms.id() + Invitation.EXTENSION) : out;
         invitation.write(file);
         spec.commandLine().getOut().println(file);
         spec.commandLine().getOut().flush();
-        say("Invitation " + terms.id() + " admits " + uses + (uses == 1 ? " machine" : " machines") + " until "
+        printNote("Invitation " + terms.id() + " admits " + uses + (uses == 1 ? " machine" : " machines") + " until "
                 + terms.expires() + ". Keep the file secret.");
-        say("On each machine: steel node --join " + file.getFileName());
+        printNote("On each machine: steel node --join " + file.getFileName());
         return 0;
     }
 
@@ -349,14 +349,14 @@ public final class CertCommand implements Runnable {
         if (invitation != null) {
             String id = invitationId(invitation);
             new RegistryAdministration(folder.dir).revokeInvitation(id);
-            say("Invitation " + id + " is revoked. Machines that have enrolled with it stay.");
+            printNote("Invitation " + id + " is revoked. Machines that have enrolled with it stay.");
             return 0;
         }
         requireName(name);
         RegistryAdministration.Revoked revoked = new RegistryAdministration(folder.dir).revoke(name, force);
-        say(name + " is revoked. It still knows the data key: run steel cert rotate.");
+        printNote(name + " is revoked. It still knows the data key: run steel cert rotate.");
         if (!revoked.invitation().isEmpty()) {
-            say("It may still have its invitation: run steel cert revoke --invitation " + revoked.invitation() + ".");
+            printNote("It may still have its invitation: run steel cert revoke --invitation " + revoked.invitation() + ".");
         }
         if (!revoked.unconfirmed().isEmpty()) {
             throw new CommandFailure(
@@ -367,13 +367,13 @@ public final class CertCommand implements Runnable {
         return 0;
     }
 
-    private static String invitationId(String given) throws IOException {
-        Optional<Invitation> file = Invitation.read(Path.of(given));
-        if (file.isEmpty() && !given.matches(Invitation.ID)) {
+    private static String invitationId(String argument) throws IOException {
+        Optional<Invitation> file = Invitation.read(Path.of(argument));
+        if (file.isEmpty() && !argument.matches(Invitation.ID)) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "--invitation " + given + " is neither an invitation's file nor its id");
+                    CommandFailure.USAGE, "--invitation " + argument + " is neither an invitation's file nor its id");
         }
-        return file.isPresent() ? file.get().terms().id() : given;
+        return file.isPresent() ? file.get().terms().id() : argument;
     }
 
     @Command(
@@ -382,12 +382,12 @@ public final class CertCommand implements Runnable {
                     "Replace the key that encrypts data between the machines of the running cluster. Jobs keep running.",
             mixinStandardHelpOptions = true)
     int rotate(@Mixin Folder folder) throws IOException, InterruptedException {
-        new RegistryAdministration(folder.dir).rotate(this::say);
-        say("No member accepts the old data key. Nodes that are stopped fetch the new one when they start.");
+        new RegistryAdministration(folder.dir).rotate(this::printNote);
+        printNote("No member accepts the old data key. Nodes that are stopped fetch the new one when they start.");
         return 0;
     }
 
-    private void say(String text) {
+    private void printNote(String text) {
         Invocation.of(spec).note(text);
     }
 
@@ -401,22 +401,22 @@ public final class CertCommand implements Runnable {
     /**
      * Writes a join file, and prints how to use it.
      *
-     * @param here whether the file appears to be for the machine that holds the CA
+     * @param isLocal whether the file appears to be for the machine that holds the CA
      */
-    private void write(Path dir, JoinBundle bundle, boolean here) throws IOException {
-        Path file = dir.resolve(bundle.node() + JoinBundle.ENDING);
+    private void write(Path dir, JoinBundle bundle, boolean isLocal) throws IOException {
+        Path file = dir.resolve(bundle.node() + JoinBundle.EXTENSION);
         bundle.write(file);
         PrintWriter out = spec.commandLine().getOut();
         out.println(file);
         out.flush();
-        say("On " + bundle.host() + ": steel node --join " + (here ? file : file.getFileName())
+        printNote("On " + bundle.host() + ": steel node --join " + (isLocal ? file : file.getFileName())
                 + "   (keep the file secret: anyone who has it can join as this machine)");
     }
 
     static void requireName(String name) {
-        if (!name.matches(NAME)) {
+        if (!name.matches(NAME_PATTERN)) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "'" + name + "' is not a valid machine name: it must match " + NAME);
+                    CommandFailure.USAGE, "'" + name + "' is not a valid machine name: it must match " + NAME_PATTERN);
         }
     }
 

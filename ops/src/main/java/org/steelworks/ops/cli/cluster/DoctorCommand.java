@@ -113,13 +113,13 @@ public final class DoctorCommand implements Callable<Integer> {
         }
         Optional<Invitation> invitation = bundle == null ? Optional.empty() : Invitation.read(bundle);
         if (invitation.isPresent()) {
-            enrolling(invitation.get()).forEach(this::found);
+            checkInvitation(invitation.get()).forEach(this::found);
         } else {
             invited.requireNone();
             if (gpu) {
                 checkGpu();
             } else {
-                (bundle == null ? MachineCheck.all() : joining(JoinBundle.read(bundle))).forEach(this::found);
+                (bundle == null ? MachineCheck.all() : checkJoinFile(JoinBundle.read(bundle))).forEach(this::found);
             }
         }
         if (json) {
@@ -153,7 +153,7 @@ public final class DoctorCommand implements Callable<Integer> {
         spec.commandLine().getErr().println("Wrote the report to " + file);
     }
 
-    private List<Finding> enrolling(Invitation invitation) throws IOException {
+    private List<Finding> checkInvitation(Invitation invitation) throws IOException {
         LocalSettings local = NodeCommand.localSettings(configFile, bind);
         Applicant applicant = invited.applicant(dir, local.bind());
         int slots = invitation.terms().roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
@@ -162,7 +162,7 @@ public final class DoctorCommand implements Callable<Integer> {
         return findings;
     }
 
-    private List<Finding> joining(JoinBundle file) throws IOException {
+    private List<Finding> checkJoinFile(JoinBundle file) throws IOException {
         LocalSettings local = NodeCommand.localSettings(configFile, bind);
         boolean control = file.roles().contains("control");
         int slots = file.roles().contains("gpu") ? NodeCommand.slots(workers) : 0;

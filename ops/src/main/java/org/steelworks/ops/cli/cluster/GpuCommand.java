@@ -51,7 +51,7 @@ public final class GpuCommand implements Runnable {
                     boolean force)
             throws IOException {
         CudaInstallation installation = CudaInstallation.ofProcess()
-                .filter(named -> !named.root().toString().matches(".*[:;].*"))
+                .filter(candidate -> !candidate.root().toString().matches(".*[:;].*"))
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE,
                         "set " + CudaInstallation.VARIABLE + " to a folder without : or ; in its path"));
@@ -69,7 +69,7 @@ public final class GpuCommand implements Runnable {
         PrintWriter out = spec.commandLine().getOut();
         out.println("The CUDA libraries are " + (intact ? "already" : "now") + " installed in " + installation.root());
         out.println(
-                GpuSetup.Build.here() == GpuSetup.Build.INSTALLED
+                GpuSetup.Build.detect() == GpuSetup.Build.INSTALLED
                         ? "Test the GPU with: steel doctor --gpu"
                         : "PYTORCH_LIBRARY_PATH overrides them. To use them, unset it and PYTORCH_FLAVOR.");
         return 0;
@@ -80,10 +80,10 @@ public final class GpuCommand implements Runnable {
             throw new CommandFailure(
                     CommandFailure.FAILED, "the CUDA libraries are for x86-64 only; use the CPU on this machine");
         }
-        GpuSetup afterwards = GpuSetup.with(GpuSetup.Build.INSTALLED);
-        if (!afterwards.ready()) {
+        GpuSetup setupAfterInstall = GpuSetup.with(GpuSetup.Build.INSTALLED);
+        if (!setupAfterInstall.ready()) {
             throw new CommandFailure(
-                    CommandFailure.FAILED, afterwards.problem() + ", or add --force to install for another machine");
+                    CommandFailure.FAILED, setupAfterInstall.problem() + ", or add --force to install for another machine");
         }
     }
 

@@ -44,12 +44,12 @@ import picocli.CommandLine.Spec;
                     + " stop control."
         })
 public final class HostsCommand implements Runnable {
-    private static final String FILE = "Inventory file, such as hosts.yaml.";
-    private static final String HOSTS = "Hosts to act on (default: all).";
+    private static final String FILE_HELP = "Inventory file, such as hosts.yaml.";
+    private static final String HOSTS_HELP = "Hosts to act on (default: all).";
     /** The length of the name field in a tar header. */
     private static final int NAME_BYTES = 100;
 
-    private static final long ASK_EVERY_MS = 250;
+    private static final long POLL_INTERVAL_MS = 250;
 
     @Spec
     private CommandSpec spec;
@@ -59,7 +59,7 @@ public final class HostsCommand implements Runnable {
         throw new ParameterException(spec.commandLine(), "missing subcommand: check, start, stop, upgrade or ready");
     }
 
-    private void say(String line) {
+    private void printLine(String line) {
         PrintWriter out = spec.commandLine().getOut();
         out.println(line);
         out.flush();
@@ -70,33 +70,33 @@ public final class HostsCommand implements Runnable {
             description = "Show which release each machine runs and what it is missing.",
             mixinStandardHelpOptions = true)
     int check(
-            @Parameters(paramLabel = "FILE", description = FILE) Path file,
-            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names)
+            @Parameters(paramLabel = "FILE", description = FILE_HELP) Path file,
+            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS_HELP) List<String> names)
             throws IOException, InterruptedException {
         Inventory inventory = Inventory.read(file);
-        boolean good = true;
+        boolean healthy = true;
         for (Map.Entry<String, RemoteShell.Answer> host :
-                new Fleet(inventory).check(inventory.chosen(chosen(names))).entrySet()) {
+                new Fleet(inventory).check(inventory.select(orEmpty(names))).entrySet()) {
             String[] lines = host.getValue().text().strip().split("\n");
-            good &= host.getValue().good() && lines.length == 1;
-            say(String.format(Locale.ROOT, "%-20s %s", host.getKey(), lines[0]));
+            healthy &= host.getValue().succeeded() && lines.length == 1;
+            printLine(String.format(Locale.ROOT, "%-20s %s", host.getKey(), lines[0]));
             for (int i = 1; i < lines.length; i++) {
-                say(" ".repeat(21) + "missing " + lines[i]);
+                printLine(" ".repeat(21) + "missing " + lines[i]);
             }
         }
-        return good ? 0 : CommandFailure.FAILED;
+        return healthy ? 0 : CommandFailure.FAILED;
     }
 
-    private static List<String> chosen(List<String> names) {
+    private static List<String> orEmpty(List<String> names) {
         return names == null ? List.of() : names;
     }
 
     @Command(name = "start", description = "Start the nodes, one at a time.", mixinStandardHelpOptions = true)
     int start(
-            @Parameters(paramLabel = "FILE", description = FILE) Path file,
-            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names)
+            @Parameters(paramLabel = "FILE", description = FILE_HELP) Path file,
+            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS_HELP) List<String> names)
             throws IOException {
-        return turn(file, names, true);
+        return startOrStop(file, names, true);
     }
 
     @Command(
@@ -104,15 +104,15 @@ public final class HostsCommand implements Runnable {
             description = "Stop the nodes, one at a time. Each saves its runs first.",
             mixinStandardHelpOptions = true)
     int stop(
-            @Parameters(paramLabel = "FILE", description = FILE) Path file,
-            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names)
+            @Parameters(paramLabel = "FILE", description = FILE_HELP) Path file,
+            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS_HELP) List<String> names)
             throws IOException {
-        return turn(file, names, false);
+        return startOrStop(file, names, false);
     }
 
-    private int turn(Path file, List<String> names, boolean on) throws IOException {
+    private int startOrStop(Path file, List<String> names, boolean start) throws IOException {
         Inventory inventory = Inventory.read(file);
-        return new Fleet(inventory).turn(inventory.chosen(chosen(names)), on, this::say) ? 0 : CommandFailure.FAILED;
+        return new Fleet(inventory).turn(inventory.select(orEmpty(names)), start, this::printLine) ? 0 : CommandFailure.FAILED;
     }
 
     @Command(
@@ -121,8 +121,8 @@ public final class HostsCommand implements Runnable {
                     + " rejoin its cluster, its old release is restored and the upgrade stops.",
             mixinStandardHelpOptions = true)
     int upgrade(
-            @Parameters(paramLabel = "FILE", description = FILE) Path file,
-            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names,
+            @Parameters(paramLabel = "FILE", description = FILE_HELP) Path file,
+            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS_HELP) List<String> names,
             @Option(
                             names = "--archive",
                             required = true,
@@ -143,12 +143,12 @@ public final class HostsCommand implements Runnable {
         Inventory inventory = Inventory.read(file);
         boolean done = new Fleet(inventory)
                 .upgrade(
-                        inventory.chosen(chosen(names)),
+                        inventory.select(orEmpty(names)),
                         archive,
-                        release(archive),
+                        releaseName(archive),
                         FileDigest.sha256(archive),
                         Duration.ofSeconds(seconds),
-                        this::say);
+                        this::printLine);
         return done ? 0 : CommandFailure.FAILED;
     }
 
@@ -166,19 +166,19 @@ public final class HostsCommand implements Runnable {
             @Option(names = "--started", description = "Succeed as soon as the node runs, with or without a cluster.")
                     boolean started)
             throws IOException, InterruptedException {
-        Readiness.State wanted = started ? Readiness.State.OUTSIDE : Readiness.State.WAITING;
+        Readiness.State requiredState = started ? Readiness.State.OUTSIDE : Readiness.State.WAITING;
         long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        Readiness node = ReadinessSocket.ask();
-        while (!node.hasReached(wanted) && endNs - System.nanoTime() > 0) {
-            TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
-            node = ReadinessSocket.ask();
+        Readiness node = ReadinessSocket.query();
+        while (!node.hasReached(requiredState) && endNs - System.nanoTime() > 0) {
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
+            node = ReadinessSocket.query();
         }
-        say(node.detail());
-        return node.hasReached(wanted) ? 0 : CommandFailure.FAILED;
+        printLine(node.detail());
+        return node.hasReached(requiredState) ? 0 : CommandFailure.FAILED;
     }
 
     /** Returns the archive's top-level folder, taken from the name of its first entry. */
-    private static String release(Path archive) throws IOException {
+    private static String releaseName(Path archive) throws IOException {
         try (InputStream in = new GZIPInputStream(Files.newInputStream(archive))) {
             String name = new String(in.readNBytes(NAME_BYTES), StandardCharsets.UTF_8).replaceFirst("(?s)[/\0].*", "");
             if (name.matches("steelworks-[A-Za-z0-9._-]+")) {

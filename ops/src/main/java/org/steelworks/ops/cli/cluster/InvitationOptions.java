@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 
 /** The options that set a machine's name, address and ports when it joins with an invitation. */
 final class InvitationOptions {
-    private static final int LAST_PORT = 65_535;
+    private static final int MAX_PORT = 65_535;
 
     @Option(
             names = "--name",
@@ -45,10 +45,10 @@ final class InvitationOptions {
             CertCommand.requireHost(host);
         }
         if (port != null) {
-            CommandFailure.checkRange("--port", port, 0, LAST_PORT);
+            CommandFailure.checkRange("--port", port, 0, MAX_PORT);
         }
         if (dataPort != null) {
-            CommandFailure.checkRange("--data-port", dataPort, 0, LAST_PORT);
+            CommandFailure.checkRange("--data-port", dataPort, 0, MAX_PORT);
         }
         return new Applicant(name, host, port, dataPort, dir, bind);
     }

@@ -60,7 +60,7 @@ import picocli.CommandLine.Spec;
                     + " node can have several roles."
         })
 public final class NodeCommand implements Callable<Integer> {
-    private static final int LONG_JOIN_S = 20;
+    private static final int JOIN_WARNING_SECONDS = 20;
 
     @Spec
     private CommandSpec spec;
@@ -78,7 +78,7 @@ public final class NodeCommand implements Callable<Integer> {
             names = "--workers",
             paramLabel = "N",
             description = "With --join: number of worker processes (default: one per GPU, otherwise one per CPU core,"
-                    + " at most " + UpCommand.MOST_WORKERS_UNASKED + ").")
+                    + " at most " + UpCommand.MAX_DEFAULT_WORKERS + ").")
     private Integer workers;
 
     @Option(
@@ -129,12 +129,12 @@ public final class NodeCommand implements Callable<Integer> {
         Optional<Invitation> invitation = joinFile == null ? Optional.empty() : Invitation.read(joinFile);
         JoinBundle bundle;
         if (invitation.isPresent()) {
-            bundle = enrolled(invitation.get(), local);
+            bundle = enrol(invitation.get(), local);
         } else {
             invited.requireNone();
             bundle = joinFile == null ? null : JoinBundle.read(joinFile);
         }
-        Path file = bundle == null ? existing(configFile) : unpacked(bundle, local);
+        Path file = bundle == null ? requireFile(configFile) : unpack(bundle, local);
         NodeFile settings;
         try {
             settings = NodeFile.read(file, local);
@@ -142,21 +142,21 @@ public final class NodeCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage());
         }
         if (logFile != null) {
-            NodeLog.linesInto(logFile);
+            NodeLog.redirectJsonTo(logFile);
         }
-        CompletableFuture<Integer> end = EndSignals.first();
+        CompletableFuture<Integer> shutdown = EndSignals.first();
         if (bundle == null) {
-            return settings.isControl() ? control(file, settings, end, node -> {}) : data(settings, end);
+            return settings.isControl() ? runControlNode(file, settings, shutdown, node -> {}) : runWorkerNode(settings, shutdown);
         }
         try (RegistryService registry = registry(bundle, file, settings)) {
             registry.revoked().thenAccept(reason -> {
                 spec.commandLine().getErr().println("This node stops: " + reason);
                 spec.commandLine().getErr().flush();
-                end.complete(CommandFailure.FAILED);
+                shutdown.complete(CommandFailure.FAILED);
             });
             return settings.isControl()
-                    ? control(file, settings, end, node -> registry.serve(local.bind(), node::system))
-                    : data(settings, end);
+                    ? runControlNode(file, settings, shutdown, node -> registry.serve(local.bind(), node::system))
+                    : runWorkerNode(settings, shutdown);
         }
     }
 
@@ -168,7 +168,7 @@ public final class NodeCommand implements Callable<Integer> {
         }
     }
 
-    private JoinBundle enrolled(Invitation invitation, LocalSettings local) {
+    private JoinBundle enrol(Invitation invitation, LocalSettings local) {
         if (https) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--https is for control nodes, and an invitation grants worker roles only");
@@ -185,12 +185,12 @@ public final class NodeCommand implements Callable<Integer> {
             }
             return bundle;
         } catch (IOException e) {
-            String why = e instanceof FileSystemException ? FailureMessage.of(e).text() : e.getMessage();
-            throw new CommandFailure(CommandFailure.FAILED, "cannot enrol with " + joinFile + ": " + why, e);
+            String reason = e instanceof FileSystemException ? FailureMessage.of(e).text() : e.getMessage();
+            throw new CommandFailure(CommandFailure.FAILED, "cannot enrol with " + joinFile + ": " + reason, e);
         }
     }
 
-    private static Path existing(Path file) {
+    private static Path requireFile(Path file) {
         if (!Files.isRegularFile(file)) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND, "settings " + file + ": there is no such file; check the path");
@@ -204,7 +204,7 @@ public final class NodeCommand implements Callable<Integer> {
     static LocalSettings localSettings(Path file, String bind) throws IOException {
         LocalSettings local;
         try {
-            local = (file == null ? LocalSettings.NONE : NodeFile.local(existing(file))).withBind(bind);
+            local = (file == null ? LocalSettings.NONE : NodeFile.local(requireFile(file))).withBind(bind);
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
         }
@@ -215,7 +215,7 @@ public final class NodeCommand implements Callable<Integer> {
         return local;
     }
 
-    private Path unpacked(JoinBundle bundle, LocalSettings local) throws IOException {
+    private Path unpack(JoinBundle bundle, LocalSettings local) throws IOException {
         String refusal = bundle.refusal(Instant.now(), local.bind());
         if (!refusal.isEmpty()) {
             throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + refusal);
@@ -235,52 +235,52 @@ public final class NodeCommand implements Callable<Integer> {
     /**
      * Returns the number of workers for a joining machine.
      *
-     * @param asked the value of {@code --workers}, or null for the default
+     * @param requested the value of {@code --workers}, or null for the default
      */
-    static int slots(Integer asked) {
-        int devices = CudaDevices.here().names().size();
-        return asked != null ? asked : devices > 0 ? devices : UpCommand.unasked(1);
+    static int slots(Integer requested) {
+        int devices = CudaDevices.detect().names().size();
+        return requested != null ? requested : devices > 0 ? devices : UpCommand.defaultWorkers(1);
     }
 
-    private int control(Path file, NodeFile settings, CompletableFuture<Integer> end, Consumer<LocalNode> started)
+    private int runControlNode(Path file, NodeFile settings, CompletableFuture<Integer> shutdown, Consumer<LocalNode> onStarted)
             throws IOException, InterruptedException, ExecutionException {
         try (LocalNode node = LocalNode.start(settings.options());
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
-            started.accept(node);
+            onStarted.accept(node);
             PrintWriter out = spec.commandLine().getOut();
-            out.println("Node    " + settings.described());
+            out.println("Node    " + settings.description());
             out.println("Cluster " + node.url());
             out.println("Token   " + node.tokenFile());
             if (https) {
-                out.println("HTTPS   " + node.outsideUrl().orElseThrow());
+                out.println("HTTPS   " + node.externalUrl().orElseThrow());
                 out.println("Trust   " + file.resolveSibling(JoinBundle.AUTHORITY_FILE));
             }
             out.flush();
-            String told = joinFile == null ? null : UserToken.save(node.tokenFile());
-            if (told != null) {
-                spec.commandLine().getErr().println(told);
+            String notice = joinFile == null ? null : UserToken.save(node.tokenFile());
+            if (notice != null) {
+                spec.commandLine().getErr().println(notice);
             }
             if (https) {
                 Invocation.of(spec)
                         .note("On other machines: steel status --cluster "
-                                + node.outsideUrl().orElseThrow() + " --ca FILE --token-file FILE, with copies of the"
+                                + node.externalUrl().orElseThrow() + " --ca FILE --token-file FILE, with copies of the"
                                 + " two files above.");
             }
-            int exitCode = ended(end);
+            int exitCode = awaitShutdown(shutdown);
             node.suspend(spec.commandLine().getErr()::println);
             return exitCode;
         }
     }
 
-    private int data(NodeFile settings, CompletableFuture<Integer> end)
+    private int runWorkerNode(NodeFile settings, CompletableFuture<Integer> shutdown)
             throws IOException, InterruptedException, ExecutionException {
         try (JoinedNode node = JoinedNode.start(settings);
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             PrintWriter out = spec.commandLine().getOut();
-            out.println("Node    " + settings.described());
+            out.println("Node    " + settings.description());
             out.flush();
-            awaitCluster(node, settings, end);
-            int exitCode = ended(end);
+            awaitCluster(node, settings, shutdown);
+            int exitCode = awaitShutdown(shutdown);
             if (node.drain()) {
                 Invocation.of(spec).note("The workers have left their runs.");
             }
@@ -289,17 +289,17 @@ public final class NodeCommand implements Callable<Integer> {
     }
 
     /** Waits until the node has joined the cluster. Prints troubleshooting hints if that takes long. */
-    private void awaitCluster(JoinedNode node, NodeFile settings, CompletableFuture<Integer> end)
+    private void awaitCluster(JoinedNode node, NodeFile settings, CompletableFuture<Integer> shutdown)
             throws InterruptedException, ExecutionException {
         PrintWriter err = spec.commandLine().getErr();
         for (int seconds = 1; !node.isMember(); seconds++) {
             try {
-                end.get(1, TimeUnit.SECONDS);
+                shutdown.get(1, TimeUnit.SECONDS);
                 return;
             } catch (TimeoutException e) {
-                if (seconds == LONG_JOIN_S && node.refusal().isEmpty()) {
-                    err.println("No control node has accepted this node for " + LONG_JOIN_S + " s. Check that "
-                            + settings.joins()
+                if (seconds == JOIN_WARNING_SECONDS && node.refusal().isEmpty()) {
+                    err.println("No control node has accepted this node for " + JOIN_WARNING_SECONDS + " s. Check that "
+                            + settings.seedNodesText()
                             + " is running, that its port and this node's port are open between the two machines, and that"
                             + " both join files come from the same steel cert init. Still trying.");
                     err.flush();
@@ -309,8 +309,8 @@ public final class NodeCommand implements Callable<Integer> {
         Invocation.of(spec).note("Joined the cluster.");
     }
 
-    private int ended(CompletableFuture<Integer> end) throws InterruptedException, ExecutionException {
-        int exitCode = end.get();
+    private int awaitShutdown(CompletableFuture<Integer> shutdown) throws InterruptedException, ExecutionException {
+        int exitCode = shutdown.get();
         Invocation.of(spec).note("Leaving the cluster; other nodes take over unfinished work.");
         return exitCode;
     }

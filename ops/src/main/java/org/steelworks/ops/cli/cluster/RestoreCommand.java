@@ -33,7 +33,7 @@ public final class RestoreCommand implements Callable<Integer> {
         }
         Path node;
         try (ProgressLine progress = Invocation.of(spec).progress("restoring")) {
-            node = NodeBackup.restore(file, (done, all) -> progress.show(done, all, BackupCommand.megabytes(done)));
+            node = NodeBackup.restore(file, (done, total) -> progress.show(done, total, BackupCommand.megabytes(done)));
         }
         spec.commandLine().getOut().println(node);
         return 0;

@@ -66,8 +66,8 @@ public final class SupportCommand implements Callable<Integer> {
         }
         PrintWriter err = spec.commandLine().getErr();
         try (SupportBundle bundle = new SupportBundle(file)) {
-            bundle.add("version.json", said(new VersionCommand(), "--json"));
-            bundle.add("doctor.txt", said(new DoctorCommand()));
+            bundle.add("version.json", captureOutput(new VersionCommand(), "--json"));
+            bundle.add("doctor.txt", captureOutput(new DoctorCommand()));
             bundle.add("status.json", status());
             for (Path folder : folders) {
                 int before = bundle.names().size();
@@ -87,7 +87,7 @@ public final class SupportCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static String said(Object command, String... arguments) {
+    private static String captureOutput(Object command, String... arguments) {
         StringWriter text = new StringWriter();
         PrintWriter writer = new PrintWriter(text);
         new CommandLine(command).setOut(writer).setErr(writer).execute(arguments);
@@ -98,10 +98,10 @@ public final class SupportCommand implements Callable<Integer> {
     private String status() throws IOException {
         try {
             return cluster.client().status().toPrettyString() + "\n";
-        } catch (CommandFailure away) {
+        } catch (CommandFailure failure) {
             return JsonNodeFactory.instance
                             .objectNode()
-                            .put("error", away.getMessage())
+                            .put("error", failure.getMessage())
                             .toPrettyString()
                     + "\n";
         }

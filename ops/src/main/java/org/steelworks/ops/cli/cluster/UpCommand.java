@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
                 + " you start it again with the same folder.",
         mixinStandardHelpOptions = true)
 public final class UpCommand implements Callable<Integer> {
-    static final int MOST_WORKERS_UNASKED = 4;
+    static final int MAX_DEFAULT_WORKERS = 4;
 
     @Spec
     private CommandSpec spec;
@@ -33,7 +33,7 @@ public final class UpCommand implements Callable<Integer> {
             names = "--workers",
             paramLabel = "N",
             description =
-                    "Number of worker processes (default: one per T CPU cores, at most " + MOST_WORKERS_UNASKED + ").")
+                    "Number of worker processes (default: one per T CPU cores, at most " + MAX_DEFAULT_WORKERS + ").")
     private Integer workers;
 
     @Option(
@@ -66,19 +66,19 @@ public final class UpCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        int slots = workers != null ? workers : unasked(threads);
+        int slots = workers != null ? workers : defaultWorkers(threads);
         CommandFailure.checkRange("--workers", slots, 1, 1022);
         CommandFailure.checkRange("--threads", threads, 1, 1024);
         CommandFailure.checkRange("--port", port, 0, 65_535);
         CommandFailure.checkRange("--join-port", joinPort, 0, 65_535);
-        CompletableFuture<Integer> end = EndSignals.first();
+        CompletableFuture<Integer> shutdown = EndSignals.first();
         Path folder = dir.toAbsolutePath().normalize().resolve("node");
         try (LocalNode node = LocalNode.start(
                 new LocalNode.Options(folder, slots, threads, port, Map.of("steel.node.port", joinPort)))) {
             PrintWriter err = spec.commandLine().getErr();
-            String told = noSave ? null : UserToken.save(node.tokenFile());
-            if (told != null) {
-                err.println(told);
+            String notice = noSave ? null : UserToken.save(node.tokenFile());
+            if (notice != null) {
+                err.println(notice);
             }
             PrintWriter out = spec.commandLine().getOut();
             out.println("Cluster " + node.url());
@@ -90,7 +90,7 @@ public final class UpCommand implements Callable<Integer> {
             Invocation.of(spec)
                     .note(slots + (slots == 1 ? " worker" : " workers") + ". Submit with: steel submit RECIPE"
                             + (port == 7600 ? "" : " --cluster " + node.url()) + ". Ctrl-C ends the cluster.");
-            int exitCode = end.get();
+            int exitCode = shutdown.get();
             err.println("Shutting down; running jobs resume when the cluster is started again.");
             node.suspend(err::println);
             return exitCode;
@@ -98,8 +98,8 @@ public final class UpCommand implements Callable<Integer> {
     }
 
     /** Returns the default worker count for the given number of threads per worker. */
-    static int unasked(int threads) {
+    static int defaultWorkers(int threads) {
         return Math.max(
-                1, Math.min(MOST_WORKERS_UNASKED, Runtime.getRuntime().availableProcessors() / Math.max(1, threads)));
+                1, Math.min(MAX_DEFAULT_WORKERS, Runtime.getRuntime().availableProcessors() / Math.max(1, threads)));
     }
 }

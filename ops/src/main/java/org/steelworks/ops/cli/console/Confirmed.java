@@ -22,23 +22,23 @@ public final class Confirmed {
     /**
      * Checks {@code --yes}, or prompts on a terminal.
      *
-     * @param what the action, as a sentence without the final period
+     * @param action the action, as a sentence without the final period
      * @throws CommandFailure if the name does not match, or if there is neither {@code --yes} nor a terminal
      */
-    public void require(String name, String what) throws IOException {
-        String given = yes;
+    public void require(String name, String action) throws IOException {
+        String confirmation = yes;
         Streams streams = Invocation.of(spec).streams();
-        if (given == null && streams.terminal()) {
-            streams.err().print(what + ". Type " + name + " to continue: ");
+        if (confirmation == null && streams.terminal()) {
+            streams.err().print(action + ". Type " + name + " to continue: ");
             streams.err().flush();
-            given = new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8)).readLine();
+            confirmation = new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8)).readLine();
         }
-        if (given == null || !given.strip().equals(name)) {
+        if (confirmation == null || !confirmation.strip().equals(name)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    given == null
-                            ? what + ": confirm it with --yes " + name
-                            : "'" + given.strip() + "' is not " + name + ": nothing was done");
+                    confirmation == null
+                            ? action + ": confirm it with --yes " + name
+                            : "'" + confirmation.strip() + "' is not " + name + ": nothing was done");
         }
     }
 }

@@ -22,7 +22,7 @@ public record DisplayWidth(int ambiguous) {
     }
 
     /** Returns the longest prefix that fits in {@code columns}. */
-    public String cut(String text, int columns) {
+    public String truncate(String text, int columns) {
         int used = 0;
         for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
             used += of(text.codePointAt(i));

@@ -62,19 +62,19 @@ public record FailureMessage(int exitCode, String text) {
     private static FailureMessage ofFile(FileSystemException failure) {
         String text = failure.getMessage();
         // our own messages have the form "path: explanation", while the JDK's contain only the path
-        boolean bare = text == null || !text.contains(": ");
+        boolean pathOnly = text == null || !text.contains(": ");
         if (failure instanceof NoSuchFileException || failure instanceof NotDirectoryException) {
             return new FailureMessage(
-                    CommandFailure.NOT_FOUND, bare ? text + ": there is no such file or folder; check the path" : text);
+                    CommandFailure.NOT_FOUND, pathOnly ? text + ": there is no such file or folder; check the path" : text);
         }
         if (failure instanceof FileAlreadyExistsException) {
             return new FailureMessage(
-                    CommandFailure.USAGE, bare ? text + ": already exists; give another name or remove it" : text);
+                    CommandFailure.USAGE, pathOnly ? text + ": already exists; give another name or remove it" : text);
         }
         if (failure instanceof AccessDeniedException) {
             return new FailureMessage(
                     CommandFailure.FAILED,
-                    bare ? text + ": this user may not read or write it; check its owner and permissions" : text);
+                    pathOnly ? text + ": this user may not read or write it; check its owner and permissions" : text);
         }
         return new FailureMessage(CommandFailure.FAILED, text);
     }
@@ -82,7 +82,7 @@ public record FailureMessage(int exitCode, String text) {
     private static FailureMessage ofOthers(Throwable failure) {
         boolean wrapper = failure instanceof CompletionException
                 || failure instanceof ExecutionException
-                || (failure instanceof java.io.UncheckedIOException && isBare(failure));
+                || (failure instanceof java.io.UncheckedIOException && onlyRepeatsCause(failure));
         if (wrapper && failure.getCause() != null) {
             return of(failure.getCause());
         }
@@ -107,7 +107,7 @@ public record FailureMessage(int exitCode, String text) {
     }
 
     /** Whether the message only repeats the cause. */
-    private static boolean isBare(Throwable failure) {
+    private static boolean onlyRepeatsCause(Throwable failure) {
         return failure.getCause() != null && String.valueOf(failure.getCause()).equals(failure.getMessage());
     }
 }

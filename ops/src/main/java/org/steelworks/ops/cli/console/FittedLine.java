@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
  * dropped first, and a sparkline grows into the remaining columns. Not thread-safe.
  */
 public final class FittedLine {
-    private static final int LEAST_BARS = 8;
-    private static final int MOST_BARS = 24;
+    private static final int MIN_BARS = 8;
+    private static final int MAX_BARS = 24;
     private static final String GAP = "  ";
 
     /** {@code values} is non-null only for a sparkline. The highest {@code rank} is dropped first, and rank 0 never. */
@@ -31,7 +31,7 @@ public final class FittedLine {
         return this;
     }
 
-    /** Adds a sparkline. It needs space for {@value #LEAST_BARS} bars, and is dropped by rank like other parts. */
+    /** Adds a sparkline. It needs space for {@value #MIN_BARS} bars, and is dropped by rank like other parts. */
     public FittedLine curve(List<Double> values, int rank) {
         if (!values.isEmpty()) {
             parts.add(new Part("", rank, values));
@@ -49,21 +49,21 @@ public final class FittedLine {
     public String fit(int columns, DisplayWidth width) {
         List<Part> kept = new ArrayList<>(parts);
         while (columnsOf(kept, width) > columns) {
-            Part least = kept.stream()
+            Part leastImportant = kept.stream()
                     .filter(part -> part.rank() > 0)
                     .max((a, b) -> Integer.compare(a.rank(), b.rank()))
                     .orElse(null);
-            if (least == null) {
-                return width.cut(text(kept, 0), columns);
+            if (leastImportant == null) {
+                return width.truncate(text(kept, 0), columns);
             }
-            kept.remove(least);
+            kept.remove(leastImportant);
         }
         int spare = (columns - columnsOf(kept, width)) / width.of(Sparkline.BARS.substring(0, 1));
-        return text(kept, Math.min(MOST_BARS, LEAST_BARS + spare));
+        return text(kept, Math.min(MAX_BARS, MIN_BARS + spare));
     }
 
     private static int columnsOf(List<Part> parts, DisplayWidth width) {
-        return width.of(text(parts, LEAST_BARS));
+        return width.of(text(parts, MIN_BARS));
     }
 
     private static String text(List<Part> parts, int bars) {

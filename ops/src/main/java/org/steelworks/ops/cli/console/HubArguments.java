@@ -72,9 +72,9 @@ public final class HubArguments {
     private static void replace(CommandSpec command, ArgSpec argument) {
         for (ITypeConverter<?> converter : argument.converters()) {
             if (converter instanceof Model || converter instanceof Tokenizer) {
-                Path given = argument.getValue();
+                Path path = argument.getValue();
                 argument.setValue(
-                        local(command, given, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
+                        local(command, path, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
             }
         }
     }
@@ -83,13 +83,13 @@ public final class HubArguments {
      * Resolves an argument to a local path, and downloads it into the cache if it is a hub name. Also downloads an
      * adapter's base.
      */
-    public static Path local(CommandSpec command, Path given, HubPart part) {
-        Optional<HubName> name = HubName.unlessLocal(given.toString(), Path.of(""));
+    public static Path local(CommandSpec command, Path path, HubPart part) {
+        Optional<HubName> name = HubName.unlessLocal(path.toString(), Path.of(""));
         if (part != HubPart.MODEL) {
-            return name.isEmpty() ? StepName.folderOf(given) : fetch(command, name.get(), part);
+            return name.isEmpty() ? StepName.folderOf(path) : fetch(command, name.get(), part);
         }
         Path folder = name.isEmpty()
-                ? StepArguments.local(command, given)
+                ? StepArguments.local(command, path)
                 : fetch(command, name.get(), hub -> hub.fetchModelOrAdapter(name.get()));
         ArgSpec otherBase = command.findOption(BASE);
         if (otherBase != null && otherBase.getValue() != null) {
@@ -102,7 +102,7 @@ public final class HubArguments {
             } catch (CommandFailure e) {
                 throw new CommandFailure(
                         e.exitCode(),
-                        AdaptedModel.unusableBase(given.toString(), e.getMessage(), PeftConfig.OTHER_BASE),
+                        AdaptedModel.unusableBase(path.toString(), e.getMessage(), PeftConfig.BASE_OVERRIDE_HINT),
                         e);
             } catch (IOException e) {
                 throw new UncheckedIOException(e.getMessage(), e);
@@ -112,8 +112,8 @@ public final class HubArguments {
     }
 
     /** Returns the argument as a hub name, or empty if it is a path, even one that does not exist yet. */
-    public static Optional<HubName> onHub(Path given) {
-        return HubName.unlessLocal(given.toString(), Path.of("")).filter(name -> {
+    public static Optional<HubName> onHub(Path path) {
+        return HubName.unlessLocal(path.toString(), Path.of("")).filter(name -> {
             try {
                 new Hub(HubSettings.ofProcess(), HubProgress.NONE).pin(new HubUse("--model", name, HubPart.CONFIG));
                 return true;

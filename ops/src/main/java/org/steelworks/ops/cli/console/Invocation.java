@@ -15,7 +15,7 @@ public interface Invocation {
     boolean quiet();
 
     /** The actor system for preprocessing in this process. The caller closes it. */
-    LocalPrepare cleaning();
+    LocalPrepare preprocessing();
 
     /** Prints a line of progress to standard error, unless the user asked for none. */
     default void note(String line) {
@@ -29,7 +29,7 @@ public interface Invocation {
         return new StatusLine(streams(), quiet(), System::nanoTime);
     }
 
-    default ProgressLine progress(String what) {
-        return new ProgressLine(streams(), quiet(), what, System::nanoTime);
+    default ProgressLine progress(String label) {
+        return new ProgressLine(streams(), quiet(), label, System::nanoTime);
     }
 }

@@ -12,7 +12,7 @@ import org.slf4j.Marker;
  */
 final class JoinTries extends TurboFilter {
     private static final String CLUSTER = "org.apache.pekko.cluster.Cluster";
-    private static final String FAILED = "pekkoJoinFailed";
+    private static final String JOIN_FAILED_MARKER = "pekkoJoinFailed";
     /** Matched by text, because this message has no marker. */
     private static final String REFUSED = "Cluster validated this node config";
 
@@ -22,17 +22,17 @@ final class JoinTries extends TurboFilter {
     @Override
     public FilterReply decide(
             Marker marker, Logger logger, Level level, String format, Object[] parameters, Throwable failure) {
-        if (logger.getName().startsWith(SERIALIZATION) && says(GATE, format, parameters)) {
+        if (logger.getName().startsWith(SERIALIZATION) && messageContains(GATE, format, parameters)) {
             return FilterReply.DENY;
         }
         if (!logger.getName().equals(CLUSTER)) {
             return FilterReply.NEUTRAL;
         }
-        boolean refused = says(REFUSED, format, parameters);
-        return refused || (marker != null && marker.contains(FAILED)) ? FilterReply.DENY : FilterReply.NEUTRAL;
+        boolean refused = messageContains(REFUSED, format, parameters);
+        return refused || (marker != null && marker.contains(JOIN_FAILED_MARKER)) ? FilterReply.DENY : FilterReply.NEUTRAL;
     }
 
-    private static boolean says(String text, String format, Object[] parameters) {
+    private static boolean messageContains(String text, String format, Object[] parameters) {
         return (parameters != null
                         && parameters.length > 0
                         && String.valueOf(parameters[0]).contains(text))

@@ -19,72 +19,72 @@ import java.util.regex.Pattern;
  */
 final class JsonLines extends JsonEncoder {
     /** The prefix of system properties that set a field for the whole process, such as {@code steel.log.node}. */
-    private static final String PROCESS = "steel.log.";
+    private static final String PROPERTY_PREFIX = "steel.log.";
 
-    private static final String[] SUBJECTS = {"job", "run", "step", "worker", "node", "generation"};
+    private static final String[] FIELD_NAMES = {"job", "run", "step", "worker", "node", "generation"};
     /** Matches an SLF4J placeholder, and captures the field name before it if there is one. */
-    private static final Pattern PLACE =
-            Pattern.compile("(?:\\b(" + String.join("|", SUBJECTS) + ") )?\\{}", Pattern.CASE_INSENSITIVE);
+    private static final Pattern PLACEHOLDER =
+            Pattern.compile("(?:\\b(" + String.join("|", FIELD_NAMES) + ") )?\\{}", Pattern.CASE_INSENSITIVE);
 
     @Override
     public byte[] encode(ILoggingEvent event) {
-        byte[] line = super.encode(whole(event));
-        Map<String, String> subjects = subjects(event);
-        if (subjects.isEmpty()) {
+        byte[] line = super.encode(formatted(event));
+        Map<String, String> contextFields = contextFields(event);
+        if (contextFields.isEmpty()) {
             return line;
         }
-        ObjectNode named = JsonNodeFactory.instance.objectNode();
-        subjects.forEach((subject, value) -> {
+        ObjectNode fieldsJson = JsonNodeFactory.instance.objectNode();
+        contextFields.forEach((field, value) -> {
             if (value.matches("\\d{1,18}")) {
-                named.put(subject, Long.parseLong(value));
+                fieldsJson.put(field, Long.parseLong(value));
             } else {
-                named.put(subject, value);
+                fieldsJson.put(field, value);
             }
         });
-        String front = named.toString();
+        String prefix = fieldsJson.toString();
         String rest = new String(line, StandardCharsets.UTF_8).substring(1);
-        return (front.substring(0, front.length() - 1) + "," + rest).getBytes(StandardCharsets.UTF_8);
+        return (prefix.substring(0, prefix.length() - 1) + "," + rest).getBytes(StandardCharsets.UTF_8);
     }
 
     /** Returns the event with its arguments substituted into the message. */
-    private static ILoggingEvent whole(ILoggingEvent event) {
+    private static ILoggingEvent formatted(ILoggingEvent event) {
         if (event.getArgumentArray() == null) {
             return event;
         }
-        LoggingEvent whole = new LoggingEvent();
-        whole.setMessage(event.getFormattedMessage());
-        whole.setLevel(event.getLevel());
-        whole.setLoggerName(event.getLoggerName());
-        whole.setThreadName(event.getThreadName());
-        whole.setInstant(event.getInstant());
-        whole.setMDCPropertyMap(event.getMDCPropertyMap());
+        LoggingEvent formatted = new LoggingEvent();
+        formatted.setMessage(event.getFormattedMessage());
+        formatted.setLevel(event.getLevel());
+        formatted.setLoggerName(event.getLoggerName());
+        formatted.setThreadName(event.getThreadName());
+        formatted.setInstant(event.getInstant());
+        formatted.setMDCPropertyMap(event.getMDCPropertyMap());
         if (event.getThrowableProxy() instanceof ch.qos.logback.classic.spi.ThrowableProxy thrown) {
-            whole.setThrowableProxy(thrown);
+            formatted.setThrowableProxy(thrown);
         }
-        return whole;
+        return formatted;
     }
 
-    private static Map<String, String> subjects(ILoggingEvent event) {
-        Map<String, String> subjects = new LinkedHashMap<>();
+    private static Map<String, String> contextFields(ILoggingEvent event) {
+        Map<String, String> contextFields = new LinkedHashMap<>();
         Object[] arguments = event.getArgumentArray();
         if (arguments != null) {
-            Matcher place = PLACE.matcher(event.getMessage());
-            for (int i = 0; i < arguments.length && place.find(); i++) {
-                if (place.group(1) != null) {
-                    subjects.putIfAbsent(place.group(1).toLowerCase(Locale.ROOT), String.valueOf(arguments[i]));
+            Matcher placeholder = PLACEHOLDER.matcher(event.getMessage());
+            for (int i = 0; i < arguments.length && placeholder.find(); i++) {
+                if (placeholder.group(1) != null) {
+                    contextFields.putIfAbsent(placeholder.group(1).toLowerCase(Locale.ROOT), String.valueOf(arguments[i]));
                 }
             }
         }
-        for (String subject : SUBJECTS) {
-            String told = event.getMDCPropertyMap().getOrDefault(subject, System.getProperty(PROCESS + subject));
-            if (told != null) {
-                subjects.putIfAbsent(subject, told);
+        for (String field : FIELD_NAMES) {
+            String value = event.getMDCPropertyMap().getOrDefault(field, System.getProperty(PROPERTY_PREFIX + field));
+            if (value != null) {
+                contextFields.putIfAbsent(field, value);
             }
         }
         // a run has the id of its job
-        if (subjects.containsKey("run")) {
-            subjects.putIfAbsent("job", subjects.get("run"));
+        if (contextFields.containsKey("run")) {
+            contextFields.putIfAbsent("job", contextFields.get("run"));
         }
-        return subjects;
+        return contextFields;
     }
 }

@@ -30,39 +30,39 @@ import java.nio.charset.StandardCharsets;
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogSettings extends ContextAwareBase implements Configurator {
-    private static final String USERS_FILE = "logback.configurationFile";
-    private static final String TEXT =
+    private static final String CONFIG_FILE_PROPERTY = "logback.configurationFile";
+    private static final String TEXT_PATTERN =
             "%d{HH:mm:ss.SSS} %-5level %logger{0}%replace( %mdc){'^ $', ''} - %msg%n%ex{FRAMES}";
 
     @Override
-    public ExecutionStatus configure(LoggerContext logs) {
-        if (System.getProperty(USERS_FILE) != null) {
+    public ExecutionStatus configure(LoggerContext loggerContext) {
+        if (System.getProperty(CONFIG_FILE_PROPERTY) != null) {
             return ExecutionStatus.INVOKE_NEXT_IF_ANY;
         }
-        logs.getStatusManager().add(new NopStatusListener());
-        Logger root = logs.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+        loggerContext.getStatusManager().add(new NopStatusListener());
+        Logger root = loggerContext.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
-        root.addAppender(console(logs));
-        logs.getLogger("org.steelworks").setLevel(Level.toLevel(System.getProperty("steel.log.level"), Level.WARN));
+        root.addAppender(console(loggerContext));
+        loggerContext.getLogger("org.steelworks").setLevel(Level.toLevel(System.getProperty("steel.log.level"), Level.WARN));
         // The caller reports a failure to bind a port.
-        logs.getLogger("org.apache.pekko.io.TcpListener").setLevel(Level.OFF);
+        loggerContext.getLogger("org.apache.pekko.io.TcpListener").setLevel(Level.OFF);
         // Connections are expected to close when their process exits.
-        logs.getLogger("org.apache.pekko.stream.Materializer").setLevel(Level.ERROR);
-        logs.getLogger("org.apache.pekko.remote.artery").setLevel(Level.ERROR);
+        loggerContext.getLogger("org.apache.pekko.stream.Materializer").setLevel(Level.ERROR);
+        loggerContext.getLogger("org.apache.pekko.remote.artery").setLevel(Level.ERROR);
         // Node and MemberLog log membership changes more clearly.
-        logs.getLogger("org.apache.pekko.cluster").setLevel(Level.ERROR);
-        logs.addTurboFilter(new JoinTries());
+        loggerContext.getLogger("org.apache.pekko.cluster").setLevel(Level.ERROR);
+        loggerContext.addTurboFilter(new JoinTries());
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
     /** Creates a synchronous appender, so that a worker that exits does not lose its last line. */
-    private static ConsoleAppender<ILoggingEvent> console(LoggerContext logs) {
+    private static ConsoleAppender<ILoggingEvent> console(LoggerContext loggerContext) {
         boolean json = "json".equals(System.getProperty("steel.log.format"));
         ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
-        console.setContext(logs);
+        console.setContext(loggerContext);
         console.setName(json ? "json" : "text");
         console.setTarget("System.err");
-        console.setEncoder(started(json ? jsonLines() : text(), logs));
+        console.setEncoder(started(json ? jsonLines() : text(), loggerContext));
         console.start();
         return console;
     }
@@ -70,12 +70,12 @@ public final class LogSettings extends ContextAwareBase implements Configurator 
     private static Encoder<ILoggingEvent> text() {
         PatternLayoutEncoder text = new PatternLayoutEncoder();
         text.setCharset(StandardCharsets.UTF_8);
-        text.setPattern(TEXT.replace("FRAMES", System.getProperty("steel.log.frames", "12")));
+        text.setPattern(TEXT_PATTERN.replace("FRAMES", System.getProperty("steel.log.frames", "12")));
         return text;
     }
 
-    private static Encoder<ILoggingEvent> started(Encoder<ILoggingEvent> encoder, LoggerContext logs) {
-        encoder.setContext(logs);
+    private static Encoder<ILoggingEvent> started(Encoder<ILoggingEvent> encoder, LoggerContext loggerContext) {
+        encoder.setContext(loggerContext);
         encoder.start();
         return encoder;
     }

@@ -20,7 +20,7 @@ public final class NodeLog {
     private static final String NAME = "node-file";
     private static final String PATTERN = "%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex";
 
-    private static final long FILE_BYTES = 32L << 20;
+    private static final long MAX_FILE_BYTES = 32L << 20;
     private static final int OLDER_FILES = 4;
 
     private NodeLog() {}
@@ -29,19 +29,19 @@ public final class NodeLog {
      * Sends this process's logs to {@code logs/node.log} in the node's folder, which need not exist yet. Commands with
      * an embedded node use this to keep log lines out of their progress output.
      */
-    public static void into(Path nodeFolder) {
+    public static void redirectTo(Path nodeFolder) {
         PatternLayoutEncoder text = new PatternLayoutEncoder();
         text.setCharset(StandardCharsets.UTF_8);
         text.setPattern(PATTERN);
-        into(nodeFolder.resolve("logs").resolve("node.log"), text, FILE_BYTES, 1000);
+        redirectTo(nodeFolder.resolve("logs").resolve("node.log"), text, MAX_FILE_BYTES, 1000);
     }
 
     /** Sends this process's logs to the file as JSON lines. */
-    public static void linesInto(Path file) {
-        into(file, LogSettings.jsonLines(), FILE_BYTES, 1000);
+    public static void redirectJsonTo(Path file) {
+        redirectTo(file, LogSettings.jsonLines(), MAX_FILE_BYTES, 1000);
     }
 
-    static void into(Path path, Encoder<ILoggingEvent> encoder, long bytes, long lookMs) {
+    static void redirectTo(Path path, Encoder<ILoggingEvent> encoder, long bytes, long checkIntervalMs) {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.detachAppender(NAME);
@@ -58,17 +58,17 @@ public final class NodeLog {
         file.setName(NAME);
         file.setFile(path.toString());
         file.setEncoder(encoder);
-        OlderLogs older = new OlderLogs(path, OLDER_FILES);
-        older.setContext(context);
-        older.setParent(file);
-        older.start();
-        SizeBasedTriggeringPolicy<ILoggingEvent> full = new SizeBasedTriggeringPolicy<>();
-        full.setContext(context);
-        full.setMaxFileSize(new FileSize(bytes));
-        full.setCheckIncrement(Duration.buildByMilliseconds(lookMs));
-        full.start();
-        file.setRollingPolicy(older);
-        file.setTriggeringPolicy(full);
+        OlderLogs rollingPolicy = new OlderLogs(path, OLDER_FILES);
+        rollingPolicy.setContext(context);
+        rollingPolicy.setParent(file);
+        rollingPolicy.start();
+        SizeBasedTriggeringPolicy<ILoggingEvent> trigger = new SizeBasedTriggeringPolicy<>();
+        trigger.setContext(context);
+        trigger.setMaxFileSize(new FileSize(bytes));
+        trigger.setCheckIncrement(Duration.buildByMilliseconds(checkIntervalMs));
+        trigger.start();
+        file.setRollingPolicy(rollingPolicy);
+        file.setTriggeringPolicy(trigger);
         file.start();
         root.addAppender(file);
         if (System.getProperty("steel.log.level") == null) {

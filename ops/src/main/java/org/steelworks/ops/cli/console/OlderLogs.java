@@ -13,23 +13,23 @@ import java.nio.file.StandardCopyOption;
  */
 final class OlderLogs extends RollingPolicyBase {
     private final Path file;
-    private final int kept;
+    private final int maxBackups;
 
-    OlderLogs(Path file, int kept) {
+    OlderLogs(Path file, int maxBackups) {
         this.file = file;
-        this.kept = kept;
+        this.maxBackups = maxBackups;
     }
 
-    private Path older(int age) {
+    private Path backupFile(int age) {
         return age == 0 ? file : file.resolveSibling(file.getFileName() + "." + age);
     }
 
     @Override
     public void rollover() throws RolloverFailure {
         try {
-            for (int age = kept - 1; age >= 0; age--) {
-                if (Files.exists(older(age))) {
-                    Files.move(older(age), older(age + 1), StandardCopyOption.REPLACE_EXISTING);
+            for (int age = maxBackups - 1; age >= 0; age--) {
+                if (Files.exists(backupFile(age))) {
+                    Files.move(backupFile(age), backupFile(age + 1), StandardCopyOption.REPLACE_EXISTING);
                 }
             }
         } catch (IOException e) {

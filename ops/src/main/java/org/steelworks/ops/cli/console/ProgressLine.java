@@ -7,16 +7,16 @@ import org.steelworks.ops.run.files.Eta;
 /** Shows a task's progress and remaining time on a {@link StatusLine}. Thread-safe. */
 public final class ProgressLine implements AutoCloseable {
     private final StatusLine status;
-    private final String what;
+    private final String label;
     private final LongSupplier nanoClock;
-    private final long beganNs;
+    private final long startNs;
     private long firstDone = -1;
 
-    ProgressLine(Streams streams, boolean quiet, String what, LongSupplier nanoClock) {
+    ProgressLine(Streams streams, boolean quiet, String label, LongSupplier nanoClock) {
         this.status = new StatusLine(streams, quiet, nanoClock);
-        this.what = what;
+        this.label = label;
         this.nanoClock = nanoClock;
-        this.beganNs = nanoClock.getAsLong();
+        this.startNs = nanoClock.getAsLong();
     }
 
     /**
@@ -36,20 +36,20 @@ public final class ProgressLine implements AutoCloseable {
             firstDone = done;
         }
         status.show(() -> new FittedLine()
-                .add("  " + what)
+                .add("  " + label)
                 .add((total == 0 ? 100 : done * 100 / total) + "%")
                 .add(detail.get(), 1)
                 .add("left " + Eta.text(secondsLeft(done, total, nanoClock.getAsLong()))));
     }
 
     /** Prints a permanent line. */
-    public void say(String line) {
-        status.say(line);
+    public void println(String line) {
+        status.println(line);
     }
 
     private double secondsLeft(long done, long total, long now) {
-        long mine = done - firstDone;
-        return mine <= 0 ? Double.NaN : (now - beganNs) / 1e9 / mine * (total - done);
+        long doneSinceStart = done - firstDone;
+        return doneSinceStart <= 0 ? Double.NaN : (now - startNs) / 1e9 / doneSinceStart * (total - done);
     }
 
     @Override

@@ -8,13 +8,13 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class ReplayProgress implements Replay.Listener, AutoCloseable {
 
     private final CommandSpec command;
-    private final String what;
+    private final String label;
     /** Null until a step is computed, so that opening the data does not count for the time left. */
     private ProgressLine line;
 
-    public ReplayProgress(CommandSpec command, String what) {
+    public ReplayProgress(CommandSpec command, String label) {
         this.command = command;
-        this.what = what;
+        this.label = label;
     }
 
     @Override
@@ -25,7 +25,7 @@ public final class ReplayProgress implements Replay.Listener, AutoCloseable {
 
     @Override
     public synchronized void computed(long done, long total) {
-        line = line == null ? Invocation.of(command).progress(what) : line;
+        line = line == null ? Invocation.of(command).progress(label) : line;
         line.show(done, total, done + "/" + total + " steps");
     }
 

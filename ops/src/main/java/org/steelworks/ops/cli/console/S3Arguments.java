@@ -52,7 +52,7 @@ public final class S3Arguments {
 
     /** Downloads the inputs that the run in the given folder still needs. */
     public static void fetchForRun(CommandSpec command, RunSpec.Training run, Path dir) throws IOException {
-        List<S3Input> inputs = new ArrayList<>(S3Input.ofStart(run, TuningRun.isMade(dir)));
+        List<S3Input> inputs = new ArrayList<>(S3Input.ofStart(run, TuningRun.isPrepared(dir)));
         List<S3Input> shards = S3Input.shards(run, S3Input.Part.ALL);
         if ((run.fork() == null && !KeptInputs.hasBegun(dir)) || !S3Copies.areComplete(shards)) {
             inputs.addAll(shards);
@@ -62,7 +62,7 @@ public final class S3Arguments {
 
     /** Downloads what is needed to describe a run's data: its examples, or the indexes of its shards. */
     public static void fetchForPreview(CommandSpec command, RunSpec.Training run) throws IOException {
-        fetch(command, run.kind().tunes() ? S3Input.examples(run) : S3Input.shards(run, S3Input.Part.INDEX));
+        fetch(command, run.kind().isFineTuning() ? S3Input.examples(run) : S3Input.shards(run, S3Input.Part.INDEX));
     }
 
     private static void fetch(CommandSpec command, List<S3Input> inputs) throws IOException {

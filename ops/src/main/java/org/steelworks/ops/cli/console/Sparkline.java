@@ -17,8 +17,8 @@ public final class Sparkline {
         }
         int bars = Math.min(width, values.size());
         double[] means = new double[bars];
-        double least = Double.POSITIVE_INFINITY;
-        double largest = Double.NEGATIVE_INFINITY;
+        double min = Double.POSITIVE_INFINITY;
+        double max = Double.NEGATIVE_INFINITY;
         for (int bar = 0; bar < bars; bar++) {
             int from = (int) ((long) bar * values.size() / bars);
             int to = (int) ((long) (bar + 1) * values.size() / bars);
@@ -26,12 +26,12 @@ public final class Sparkline {
                     .mapToDouble(Double::doubleValue)
                     .average()
                     .orElseThrow();
-            least = Math.min(least, means[bar]);
-            largest = Math.max(largest, means[bar]);
+            min = Math.min(min, means[bar]);
+            max = Math.max(max, means[bar]);
         }
         StringBuilder line = new StringBuilder();
         for (double mean : means) {
-            double height = largest > least ? (mean - least) / (largest - least) : 0;
+            double height = max > min ? (mean - min) / (max - min) : 0;
             line.append(BARS.charAt((int) Math.round(height * (BARS.length() - 1))));
         }
         return line.toString();

@@ -9,9 +9,9 @@ import java.util.function.Supplier;
  * line every 30 s. Thread-safe.
  */
 public final class StatusLine implements AutoCloseable {
-    private static final long TERMINAL_NS = 200_000_000L;
-    private static final long ELSEWHERE_NS = 30_000_000_000L;
-    private static final int USUAL_COLUMNS = 80;
+    private static final long TERMINAL_INTERVAL_NS = 200_000_000L;
+    private static final long LOG_INTERVAL_NS = 30_000_000_000L;
+    private static final int DEFAULT_COLUMNS = 80;
     private static final String CLEAR = "\r\033[K";
 
     private final PrintWriter err;
@@ -21,7 +21,7 @@ public final class StatusLine implements AutoCloseable {
     private final DisplayWidth width;
     private final LongSupplier nanoClock;
     private long shownNs;
-    private boolean open;
+    private boolean lineVisible;
 
     /** Uses the terminal width that the launcher detected. */
     public StatusLine(Streams streams, boolean quiet, LongSupplier nanoClock) {
@@ -33,7 +33,7 @@ public final class StatusLine implements AutoCloseable {
         this.err = streams.err();
         this.terminal = streams.terminal();
         this.quiet = quiet;
-        this.columns = columns > 0 ? columns : USUAL_COLUMNS;
+        this.columns = columns > 0 ? columns : DEFAULT_COLUMNS;
         this.width = width;
         this.nanoClock = nanoClock;
         this.shownNs = nanoClock.getAsLong();
@@ -52,7 +52,7 @@ public final class StatusLine implements AutoCloseable {
     /** Shows progress, unless the last update was too recent. */
     public synchronized void show(Supplier<FittedLine> line) {
         long now = nanoClock.getAsLong();
-        if (!quiet && now - shownNs >= (terminal ? TERMINAL_NS : ELSEWHERE_NS)) {
+        if (!quiet && now - shownNs >= (terminal ? TERMINAL_INTERVAL_NS : LOG_INTERVAL_NS)) {
             shownNs = now;
             write(line.get());
         }
@@ -69,7 +69,7 @@ public final class StatusLine implements AutoCloseable {
         if (terminal) {
             // a character in the last column makes some terminals wrap
             err.print(CLEAR + line.fit(columns - 1, width));
-            open = true;
+            lineVisible = true;
         } else {
             err.println(line.fit(Integer.MAX_VALUE, width));
         }
@@ -77,7 +77,7 @@ public final class StatusLine implements AutoCloseable {
     }
 
     /** Prints a permanent line. */
-    public synchronized void say(String line) {
+    public synchronized void println(String line) {
         clear();
         err.println(line);
         err.flush();
@@ -85,17 +85,17 @@ public final class StatusLine implements AutoCloseable {
 
     /** Leaves the current progress line on the screen, and moves to the next line. */
     public synchronized void keep() {
-        if (open) {
+        if (lineVisible) {
             err.println();
             err.flush();
-            open = false;
+            lineVisible = false;
         }
     }
 
     private void clear() {
-        if (open) {
+        if (lineVisible) {
             err.print(CLEAR);
-            open = false;
+            lineVisible = false;
         }
     }
 

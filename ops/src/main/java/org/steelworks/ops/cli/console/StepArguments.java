@@ -19,20 +19,20 @@ public final class StepArguments {
      * Resolves {@code RUN@STEP} to a folder with that step's model, and returns other paths unchanged. A replayed model
      * is deleted when the process exits.
      */
-    public static Path local(CommandSpec command, Path given) {
-        Optional<StepName> name = StepName.of(given);
+    public static Path local(CommandSpec command, Path argument) {
+        Optional<StepName> name = StepName.of(argument);
         if (name.isEmpty()) {
-            return given;
+            return argument;
         }
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
-            return StepFiles.model(name.get(), false, () -> scratch(given), progress);
+            return StepFiles.model(name.get(), false, () -> scratch(argument), progress);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** Creates a temporary folder named like the argument, because commands derive the model's name from it. */
-    private static Path scratch(Path given) throws IOException {
+    private static Path scratch(Path argument) throws IOException {
         Path folder = Files.createTempDirectory("steel-step");
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             try {
@@ -42,6 +42,6 @@ public final class StepArguments {
                         "steel: " + folder + " is no longer needed, but cannot be deleted: " + e.getMessage());
             }
         }));
-        return Files.createDirectory(folder.resolve(given.getFileName().toString()));
+        return Files.createDirectory(folder.resolve(argument.getFileName().toString()));
     }
 }

@@ -7,16 +7,16 @@ import java.io.InputStream;
 /** Reads the lines of a stream as bytes, without the trailing line feed. Not thread-safe. */
 final class ByteLines {
     private final InputStream in;
-    private final int longest;
+    private final int maxLineBytes;
     private final byte[] buffer = new byte[1 << 16];
     private int position;
     private int limit;
     private long number;
 
-    /** @param longest the maximum line length in bytes */
-    ByteLines(InputStream in, int longest) {
+    /** @param maxLineBytes the maximum line length in bytes */
+    ByteLines(InputStream in, int maxLineBytes) {
         this.in = in;
-        this.longest = longest;
+        this.maxLineBytes = maxLineBytes;
     }
 
     /** Returns the 1-based number of the line that {@link #next} last returned. */
@@ -36,9 +36,9 @@ final class ByteLines {
             while (end < limit && buffer[end] != '\n') {
                 end++;
             }
-            if (line.size() + (end - position) > longest) {
+            if (line.size() + (end - position) > maxLineBytes) {
                 throw new IOException(
-                        "standard input, line " + number + ": is longer than " + longest + " bytes; is it JSON lines?");
+                        "standard input, line " + number + ": is longer than " + maxLineBytes + " bytes; is it JSON lines?");
             }
             line.write(buffer, position, end - position);
             position = end;

@@ -92,35 +92,35 @@ public final class ConvertCommand implements Callable<Integer> {
         ReadingRules rules = compat ? ReadingRules.COMPAT : ReadingRules.CORRECTED;
         Optional<TuningSet> examples = TuningSet.of(format);
         if (examples.isPresent()) {
-            Encoding named = texts.read().encoding();
-            Encoding encoding = named == null ? Encoding.UTF_8 : named;
+            Encoding requestedEncoding = texts.read().encoding();
+            Encoding encoding = requestedEncoding == null ? Encoding.UTF_8 : requestedEncoding;
             var request = new TuningConversion.Request(examples.get(), in, out, rules, encoding);
             TuningOutcome.print(spec, TuningOutcome.run(spec, request, tokenizer), out, json);
             return 0;
         }
-        PrepareSpec wanted = PrepareSpec.of(inputSets(SetNameCandidates.raw(format)), out, threads)
+        PrepareSpec prepareSpec = PrepareSpec.of(inputSets(SetNameCandidates.raw(format)), out, threads)
                 .withRules(rules);
-        try (LocalPrepare local = Invocation.of(spec).cleaning()) {
-            int outcome = PrepareOutcome.print(spec, PrepareOutcome.run(spec, local, wanted, "converting"), out, json);
+        try (LocalPrepare local = Invocation.of(spec).preprocessing()) {
+            int exitCode = PrepareOutcome.print(spec, PrepareOutcome.run(spec, local, prepareSpec, "converting"), out, json);
             // Steel-LLM's rules may drop every record, which is not an error here
-            return compat ? 0 : outcome;
+            return compat ? 0 : exitCode;
         }
     }
 
     /** Returns one input set, except for WanJuan, which gets one per language folder. */
-    private List<InputSet> inputSets(RawFormat known) throws IOException {
+    private List<InputSet> inputSets(RawFormat rawFormat) throws IOException {
         Map<String, List<Path>> paths =
-                known == RawFormat.WANJUAN ? WanjuanLanguages.of(name(known), in) : Map.of(name(known), in);
-        CleaningRecipe none = CleaningRecipe.none();
+                rawFormat == RawFormat.WANJUAN ? WanjuanLanguages.of(name(rawFormat), in) : Map.of(name(rawFormat), in);
+        CleaningRecipe emptyRecipe = CleaningRecipe.none();
         return paths.entrySet().stream()
                 .map(set -> new InputSet(
                         set.getKey(),
                         set.getValue(),
-                        known,
+                        rawFormat,
                         new TextField(textField),
                         texts.read(),
-                        none.operators(),
-                        none.digest()))
+                        emptyRecipe.operators(),
+                        emptyRecipe.digest()))
                 .toList();
     }
 

@@ -108,34 +108,34 @@ public final class DataCommand implements Runnable {
                     CommandFailure.USAGE,
                     recipe.file() + " is a folder: add --step N for a run, or name a recipe file");
         }
-        Recipe read = recipe.read();
-        if (!(read.spec() instanceof RunSpec.Training run) || !run.kind().tunes()) {
+        Recipe resolved = recipe.read();
+        if (!(resolved.spec() instanceof RunSpec.Training run) || !run.kind().isFineTuning()) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    recipe.file() + " is of kind " + read.spec().kind().key()
+                    recipe.file() + " is of kind " + resolved.spec().kind().key()
                             + ", which has no examples; name a recipe of kind sft, dpo or grpo");
         }
-        HubRecipes.warnOfMissing(spec, read);
-        HubRecipes.downloadTokenizer(spec, read);
+        HubRecipes.warnOfMissing(spec, resolved);
+        HubRecipes.downloadTokenizer(spec, resolved);
         S3Arguments.fetchForPreview(spec, run);
         RowsRequest request = TuningExamples.request(run);
         ExampleView view = new ExampleView(request);
         PrintWriter out = spec.commandLine().getOut();
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             ExamplePrinter printer = new ExamplePrinter(tokenizer, out);
-            AtomicInteger left = new AtomicInteger(count);
+            AtomicInteger remaining = new AtomicInteger(count);
             ExampleCounts counts = view.forEach(tokenizer, example -> {
                 if (json) {
                     printer.json(example);
-                } else if (left.getAndDecrement() > 0) {
+                } else if (remaining.getAndDecrement() > 0) {
                     printer.text(example);
                 }
             });
-            PrintWriter about = json ? spec.commandLine().getErr() : out;
-            counts.input().lines().forEach(about::println);
-            counts.lines().forEach(about::println);
+            PrintWriter summaryOut = json ? spec.commandLine().getErr() : out;
+            counts.input().lines().forEach(summaryOut::println);
+            counts.lines().forEach(summaryOut::println);
             if (!view.firstBad().isEmpty()) {
-                about.println("first invalid record: " + InputReport.visible(view.firstBad()));
+                summaryOut.println("first invalid record: " + InputReport.visible(view.firstBad()));
             }
         }
         if (!view.refusal().isEmpty()) {
@@ -208,11 +208,11 @@ public final class DataCommand implements Runnable {
         if (paths.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "name at least one shard file or folder after the job ID");
         }
-        String named = set == null ? null : named(set);
+        String setName = set == null ? null : resolveSet(set);
         if (dir == null) {
-            toJob(cluster, uploads, arguments.get(0), paths, named);
+            addToJob(cluster, uploads, arguments.get(0), paths, setName);
         } else {
-            toFolder(dir.toAbsolutePath().normalize(), paths, named);
+            addToFolder(dir.toAbsolutePath().normalize(), paths, setName);
         }
         return 0;
     }
@@ -310,7 +310,7 @@ public final class DataCommand implements Runnable {
                         spec.commandLine(),
                         "'" + argument + "' is not of the form SET=WEIGHT; write for example 0=2.5");
             }
-            if (weights.put(named(argument.substring(0, equals)), number(argument, equals + 1)) != null) {
+            if (weights.put(resolveSet(argument.substring(0, equals)), number(argument, equals + 1)) != null) {
                 throw new ParameterException(
                         spec.commandLine(), "'" + argument + "' gives a set a second weight: give it one");
             }
@@ -334,7 +334,7 @@ public final class DataCommand implements Runnable {
     }
 
     /** Makes a shard set's path absolute, so that the cluster can resolve it. Indexes and S3 URLs are unchanged. */
-    private static String named(String set) {
+    private static String resolveSet(String set) {
         return set.matches(NUMBER) || S3Url.isUrl(set)
                 ? set
                 : Path.of(set).toAbsolutePath().normalize().toString();
@@ -343,22 +343,22 @@ public final class DataCommand implements Runnable {
     private void mixJob(ClusterOptions cluster, String id, Map<String, Double> weights)
             throws IOException, InterruptedException {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
-        ObjectNode named = body.putObject("weights");
-        weights.forEach(named::put);
-        List<Double> all = new ArrayList<>();
-        change(cluster, id, "mixture", body).path("weights").forEach(weight -> all.add(weight.doubleValue()));
-        sayMixed("Job " + id, all);
+        ObjectNode weightsJson = body.putObject("weights");
+        weights.forEach(weightsJson::put);
+        List<Double> newWeights = new ArrayList<>();
+        change(cluster, id, "mixture", body).path("weights").forEach(weight -> newWeights.add(weight.doubleValue()));
+        printWeights("Job " + id, newWeights);
     }
 
     private void mixFolder(Path dir, Map<String, Double> weights) throws IOException {
         try {
-            sayMixed("The run in " + dir, StoppedRunData.mix(dir, weights).weights());
+            printWeights("The run in " + dir, StoppedRunData.mix(dir, weights).weights());
         } catch (InvalidMixture | InvalidShard e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
         }
     }
 
-    private void sayMixed(String run, List<Double> weights) {
+    private void printWeights(String run, List<Double> weights) {
         StringJoiner sets = new StringJoiner(", ");
         for (int set = 0; set < weights.size(); set++) {
             sets.add("set " + set + " " + weights.get(set));
@@ -366,35 +366,35 @@ public final class DataCommand implements Runnable {
         spec.commandLine().getErr().println(run + " has new weights: " + sets);
     }
 
-    private void toJob(ClusterOptions cluster, UploadOptions uploads, String id, List<Path> paths, String set)
+    private void addToJob(ClusterOptions cluster, UploadOptions uploads, String id, List<Path> paths, String set)
             throws IOException, InterruptedException {
         ObjectNode body = JsonNodeFactory.instance.objectNode().put("set", set);
         ArrayNode list = body.putArray("paths");
         Map<String, String> uploaded = uploads.upload(cluster.client(), paths);
         paths.forEach(path -> list.add(uploaded.getOrDefault(path.toString(), path.toString())));
         JsonNode added = change(cluster, id, "data", body);
-        say("Job " + id, added.path("shards").asInt(), added.path("blocks").asLong());
+        printAdded("Job " + id, added.path("shards").asInt(), added.path("blocks").asLong());
     }
 
-    private JsonNode change(ClusterOptions cluster, String id, String what, ObjectNode body)
+    private JsonNode change(ClusterOptions cluster, String id, String resource, ObjectNode body)
             throws IOException, InterruptedException {
         try (StatusLine status = Invocation.of(spec).status()) {
             return new ChangeFollower(
                             cluster.client(), status, spec.commandLine().getErr())
-                    .change(id, what, body);
+                    .change(id, resource, body);
         }
     }
 
-    private void toFolder(Path dir, List<Path> paths, String set) throws IOException {
+    private void addToFolder(Path dir, List<Path> paths, String set) throws IOException {
         try {
             Addition added = StoppedRunData.add(dir, paths, set);
-            say("The run in " + dir, added.shards().size(), added.blocks());
+            printAdded("The run in " + dir, added.shards().size(), added.blocks());
         } catch (InvalidShard e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
         }
     }
 
-    private void say(String run, int shards, long blocks) {
+    private void printAdded(String run, int shards, long blocks) {
         spec.commandLine()
                 .getErr()
                 .println(run + " has " + shards + (shards == 1 ? " shard" : " shards") + " more, " + blocks

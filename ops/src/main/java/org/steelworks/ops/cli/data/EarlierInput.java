@@ -21,62 +21,62 @@ final class EarlierInput {
     private EarlierInput() {}
 
     /** Returns an error message with a remedy, or null if the job may write to the folder. Reads from disk. */
-    static String refusal(PrepareSpec wanted) throws IOException {
-        Path report = wanted.out().resolve("report.json");
+    static String refusal(PrepareSpec spec) throws IOException {
+        Path report = spec.out().resolve("report.json");
         if (!Files.isRegularFile(report)) {
             return null;
         }
-        JsonNode there;
+        JsonNode previousReport;
         try {
-            there = JSON.readTree(report.toFile());
+            previousReport = JSON.readTree(report.toFile());
         } catch (JsonProcessingException e) {
             // the preprocessing job reports a malformed report itself
             return null;
         }
-        List<String> lost =
-                there.path("input").isObject() ? paths(there.path("input"), wanted) : names(there.path("sets"), wanted);
-        return lost.isEmpty()
+        List<String> overwritten =
+                previousReport.path("input").isObject() ? overwrittenPaths(previousReport.path("input"), spec) : names(previousReport.path("sets"), spec);
+        return overwritten.isEmpty()
                 ? null
-                : wanted.out() + " holds the documents of " + String.join(", ", lost) + ", and those of "
+                : spec.out() + " holds the documents of " + String.join(", ", overwritten) + ", and those of "
                         + String.join(
                                 ", ",
-                                inputs(wanted).stream().map(Path::toString).toList())
+                                inputs(spec).stream().map(Path::toString).toList())
                         + " would replace them. Give another folder with --out, name all inputs in one command to have both,"
-                        + " or remove " + wanted.out();
+                        + " or remove " + spec.out();
     }
 
     /**
      * Returns the earlier input paths that this job does not read. Also compares relative paths, in case the output
      * folder was moved together with its input.
      */
-    private static List<String> paths(JsonNode input, PrepareSpec wanted) {
-        List<Path> given = inputs(wanted);
-        Path then = Path.of(input.path("out").asText());
-        Path now = wanted.out().toAbsolutePath().normalize();
-        List<String> lost = new ArrayList<>();
+    private static List<String> overwrittenPaths(JsonNode input, PrepareSpec spec) {
+        List<Path> current = inputs(spec);
+        Path previousOut = Path.of(input.path("out").asText());
+        Path currentOut = spec.out().toAbsolutePath().normalize();
+        List<String> overwritten = new ArrayList<>();
         for (JsonNode path : input.path("paths")) {
             Path earlier = Path.of(path.asText());
-            Path moved = now.resolve(then.relativize(earlier)).normalize();
-            if (given.stream().noneMatch(one -> earlier.startsWith(one) || moved.startsWith(one))) {
-                lost.add(earlier.toString());
+            Path moved = currentOut.resolve(previousOut.relativize(earlier)).normalize();
+            if (current.stream().noneMatch(root -> earlier.startsWith(root) || moved.startsWith(root))) {
+                overwritten.add(earlier.toString());
             }
         }
-        return lost;
+        return overwritten;
     }
 
-    private static List<String> names(JsonNode sets, PrepareSpec wanted) {
-        List<String> given = wanted.sets().stream().map(InputSet::name).toList();
-        List<String> lost = new ArrayList<>();
+    private static List<String> names(JsonNode sets, PrepareSpec spec) {
+        List<String> current = spec.sets().stream().map(InputSet::name).toList();
+        List<String> overwritten = new ArrayList<>();
         for (JsonNode set : sets) {
-            if (!given.contains(set.path("name").asText())) {
-                lost.add(set.path("name").asText());
+            if (!current.contains(set.path("name").asText())) {
+                overwritten.add(set.path("name").asText());
             }
         }
-        return lost;
+        return overwritten;
     }
 
-    private static List<Path> inputs(PrepareSpec wanted) {
-        return wanted.sets().stream()
+    private static List<Path> inputs(PrepareSpec spec) {
+        return spec.sets().stream()
                 .flatMap(set -> set.paths().stream())
                 .map(path -> path.toAbsolutePath().normalize())
                 .toList();

@@ -15,7 +15,7 @@ import org.steelworks.text.tokens.Tokenizer;
 /** Prints fine-tuning examples, either as text with the target tokens marked, or as ids and labels. */
 record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
     /** PyTorch's label for a token that is masked from the loss. */
-    private static final int NOT_LEARNT = -100;
+    private static final int IGNORE_INDEX = -100;
 
     private static final List<String> PAIR = List.of("chosen", "rejected");
 
@@ -23,10 +23,10 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
         boolean isPair = example.rows().size() > 1;
         for (int i = 0; i < example.rows().size(); i++) {
             int[] row = example.rows().get(i);
-            long learnt = Arrays.stream(row).filter(MarkedToken::isLearnt).count();
+            long targetTokens = Arrays.stream(row).filter(MarkedToken::isTarget).count();
             out.println("── " + InputReport.visible(example.file().toString()) + ", line " + example.line()
                     + (isPair ? ", " + PAIR.get(i) : "")
-                    + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + learnt
+                    + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + targetTokens
                     + " in the loss");
             out.println(SampleText.escaped(marked(row)));
         }
@@ -39,14 +39,14 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
     private String marked(int[] row) {
         StringBuilder text = new StringBuilder();
         for (int from = 0; from < row.length; ) {
-            boolean isLearnt = MarkedToken.isLearnt(row[from]);
+            boolean isTarget = MarkedToken.isTarget(row[from]);
             int to = from;
-            while (to < row.length && MarkedToken.isLearnt(row[to]) == isLearnt) {
+            while (to < row.length && MarkedToken.isTarget(row[to]) == isTarget) {
                 to++;
             }
             int[] ids = Arrays.stream(row, from, to).map(MarkedToken::id).toArray();
             String piece = tokenizer.decode(ids, false);
-            text.append(isLearnt ? "«" + piece + "»" : piece);
+            text.append(isTarget ? "«" + piece + "»" : piece);
             from = to;
         }
         return text.toString();
@@ -68,7 +68,7 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
         ArrayNode labels = line.putArray(prefix + "labels");
         for (int token : row) {
             ids.add(MarkedToken.id(token));
-            labels.add(MarkedToken.isLearnt(token) ? MarkedToken.id(token) : NOT_LEARNT);
+            labels.add(MarkedToken.isTarget(token) ? MarkedToken.id(token) : IGNORE_INDEX);
         }
     }
 }

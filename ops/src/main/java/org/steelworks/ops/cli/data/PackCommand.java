@@ -48,9 +48,9 @@ import picocli.CommandLine.Spec;
         footer = {"", "steel pack inspect F shows the contents of a shard."})
 public final class PackCommand implements Callable<Integer> {
     /** The number of packing processes that Steel-LLM used. */
-    private static final int ORIGINAL_PROCESSES = 64;
+    private static final int STEEL_LLM_PROCESSES = 64;
 
-    private static final int ORIGINAL_GROUP_ROWS = 10_000;
+    private static final int STEEL_LLM_GROUP_ROWS = 10_000;
 
     @Spec
     private CommandSpec spec;
@@ -104,7 +104,7 @@ public final class PackCommand implements Callable<Integer> {
             paramLabel = "N",
             description =
                     "With --compat: number of Steel-LLM packing processes to emulate (default: ${DEFAULT-VALUE}).")
-    private int processes = ORIGINAL_PROCESSES;
+    private int processes = STEEL_LLM_PROCESSES;
 
     @Option(
             names = "--threads",
@@ -172,7 +172,7 @@ public final class PackCommand implements Callable<Integer> {
     private PackSpec packSpec(Path folder) throws IOException {
         FieldRule fields = SourceSet.of(set).fields();
         PackRules rules = compat
-                ? new PackRules.Original(SourceSet.of(set), processes, ORIGINAL_GROUP_ROWS)
+                ? new PackRules.Original(SourceSet.of(set), processes, STEEL_LLM_GROUP_ROWS)
                 : new PackRules.Corrected(fields);
         return new PackSpec(S3Arguments.local(spec, in), tokenizer, folder, block, blocksPerShard, rules, threads);
     }
@@ -181,21 +181,21 @@ public final class PackCommand implements Callable<Integer> {
         try (ProgressLine progress = Invocation.of(spec).progress("packing")) {
             return PackRun.run(
                     packSpec,
-                    now -> progress.show(
-                            now.bytesRead(),
-                            now.bytesTotal(),
+                    update -> progress.show(
+                            update.bytesRead(),
+                            update.bytesTotal(),
                             () -> String.format(
-                                    Locale.ROOT, "%,d documents, %,d tokens", now.documents(), now.tokens())),
-                    progress::say);
+                                    Locale.ROOT, "%,d documents, %,d tokens", update.documents(), update.tokens())),
+                    progress::println);
         }
     }
 
-    private void print(PackReport report, String place) {
+    private void print(PackReport report, String destination) {
         PrintWriter err = spec.commandLine().getErr();
         err.println(report.engine());
         report.notes().forEach(err::println);
         if (report.rejected() > 0) {
-            err.println(report.rejected() + " rows were rejected, all are in " + place + "/quarantine.jsonl"
+            err.println(report.rejected() + " rows were rejected, all are in " + destination + "/quarantine.jsonl"
                     + "; the first: " + report.firstRejects().get(0));
         }
         EndTokenRule.ofShards(report.index().padId(), report.index().eosId()).ifPresent(err::println);
@@ -208,7 +208,7 @@ public final class PackCommand implements Callable<Integer> {
             ArrayNode shards = node.putArray("shards");
             report.index().shards().forEach(shard -> shards.add(shard.file()));
             node.put("engine", report.engine());
-            node.put("out", place);
+            node.put("out", destination);
             spec.commandLine().getOut().println(node.toPrettyString());
             return;
         }
@@ -221,7 +221,7 @@ public final class PackCommand implements Callable<Integer> {
                         report.tokens(),
                         report.index().blocks(),
                         report.index().shards().size(),
-                        place));
+                        destination));
     }
 
     @Command(

@@ -118,32 +118,32 @@ public final class PrepareCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         List<Path> inputs = in;
-        String names = operators;
+        String operatorRecipe = operators;
         List<String> skipped = new ArrayList<>(skippedOperators);
-        int traced = 0;
+        int tracedDocuments = 0;
         Path folder = out;
-        TextFiles said = TextFiles.USUAL;
+        TextFiles recipeTextFiles = TextFiles.DEFAULT;
         if (recipe != null) {
             if (!in.isEmpty() || operators != null) {
                 throw new CommandFailure(
                         CommandFailure.USAGE, "give either RECIPE or --in with --recipe: RECIPE names both already");
             }
-            Recipe read = RecipeOptions.read(spec, recipe, sets, null);
-            if (read.spec().kind() != RunKind.PREPARE) {
+            Recipe resolved = RecipeOptions.read(spec, recipe, sets, null);
+            if (resolved.spec().kind() != RunKind.PREPARE) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,
-                        recipe + ": its kind is " + read.spec().kind().key() + ", a recipe of kind prepare is needed");
+                        recipe + ": its kind is " + resolved.spec().kind().key() + ", a recipe of kind prepare is needed");
             }
-            inputs = read.prepare().inputs().stream().map(Path::of).toList();
-            names = read.prepare().operators();
-            skipped.addAll(read.prepare().skippedOperators());
-            said = said.unless(read.prepare().document(), read.prepare().encoding());
-            traced =
-                    PrepareSpec.documents(read.prepare().trace(), read.prepare().traceSample());
-            String named = read.prepare().out();
-            folder = folder == null && named != null ? Path.of(named) : folder;
+            inputs = resolved.prepare().inputs().stream().map(Path::of).toList();
+            operatorRecipe = resolved.prepare().operators();
+            skipped.addAll(resolved.prepare().skippedOperators());
+            recipeTextFiles = recipeTextFiles.withOverrides(resolved.prepare().document(), resolved.prepare().encoding());
+            tracedDocuments =
+                    PrepareSpec.documents(resolved.prepare().trace(), resolved.prepare().traceSample());
+            String recipeOut = resolved.prepare().out();
+            folder = folder == null && recipeOut != null ? Path.of(recipeOut) : folder;
         }
-        if (inputs.isEmpty() || names == null) {
+        if (inputs.isEmpty() || operatorRecipe == null) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "missing input: give RECIPE, or --in PATH and --recipe NAME|FILE");
         }
@@ -152,47 +152,47 @@ public final class PrepareCommand implements Callable<Integer> {
                     CommandFailure.USAGE,
                     "missing output folder: give --out D" + (recipe == null ? "" : ", or prepare.out in " + recipe));
         }
-        if (traceSample != null && (traceSample < 1 || traceSample > PrepareSpec.LARGEST_SAMPLE)) {
+        if (traceSample != null && (traceSample < 1 || traceSample > PrepareSpec.MAX_TRACE_SAMPLE)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "--trace-sample " + traceSample + ": a number from 1 to " + PrepareSpec.LARGEST_SAMPLE
+                    "--trace-sample " + traceSample + ": a number from 1 to " + PrepareSpec.MAX_TRACE_SAMPLE
                             + " is expected; --trace shows every document");
         }
         if (trace || traceSample != null) {
-            traced = PrepareSpec.documents(trace, traceSample == null ? 0 : traceSample);
+            tracedDocuments = PrepareSpec.documents(trace, traceSample == null ? 0 : traceSample);
         }
-        try (LocalPrepare local = Invocation.of(spec).cleaning()) {
-            return clean(local, inputs, names, skipped, folder, traced, texts.over(said));
+        try (LocalPrepare local = Invocation.of(spec).preprocessing()) {
+            return clean(local, inputs, operatorRecipe, skipped, folder, tracedDocuments, texts.withDefaults(recipeTextFiles));
         }
     }
 
     private int clean(
             LocalPrepare local,
             List<Path> inputs,
-            String names,
+            String operatorRecipe,
             List<String> skipped,
             Path folder,
-            int traced,
+            int tracedDocuments,
             TextFiles files)
             throws IOException {
-        CleaningRecipe cleaning = CleaningRecipe.of(names).without(skipped);
-        if (!cleaning.unusedKeys().isEmpty()) {
+        CleaningRecipe cleaningRecipe = CleaningRecipe.of(operatorRecipe).without(skipped);
+        if (!cleaningRecipe.unusedKeys().isEmpty()) {
             spec.commandLine()
                     .getErr()
-                    .println(names + ": these settings have no effect here: "
-                            + String.join(", ", cleaning.unusedKeys()));
+                    .println(operatorRecipe + ": these settings have no effect here: "
+                            + String.join(", ", cleaningRecipe.unusedKeys()));
         }
-        PrepareSpec wanted = PrepareSpec.of(
+        PrepareSpec prepareSpec = PrepareSpec.of(
                         InputNames.sets(
                                 S3Arguments.local(spec, inputs),
                                 RawFormat.of(format),
                                 new TextField(textField),
                                 files,
-                                cleaning),
+                                cleaningRecipe),
                         folder,
                         threads)
-                .withTraceOf(traced);
-        PrepareReport report = PrepareOutcome.run(spec, local, wanted.withRules(ReadingRules.CORRECTED), "cleaning");
+                .withTraceOf(tracedDocuments);
+        PrepareReport report = PrepareOutcome.run(spec, local, prepareSpec.withRules(ReadingRules.CORRECTED), "cleaning");
         return PrepareOutcome.print(spec, report, folder, json);
     }
 }

@@ -29,32 +29,32 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Runs a preprocessing or conversion job, and prints its result. */
 final class PrepareOutcome {
     /** The maximum number of causes to print. The report has all of them. */
-    private static final int CAUSES = 5;
+    private static final int MAX_CAUSES_SHOWN = 5;
 
     private PrepareOutcome() {}
 
-    static PrepareReport run(CommandSpec command, LocalPrepare local, PrepareSpec wanted, String what)
+    static PrepareReport run(CommandSpec command, LocalPrepare local, PrepareSpec spec, String label)
             throws IOException {
-        for (InputSet set : wanted.sets()) {
+        for (InputSet set : spec.sets()) {
             requireInputs(set.paths());
         }
-        String refusal = EarlierInput.refusal(wanted);
+        String refusal = EarlierInput.refusal(spec);
         if (refusal != null) {
             throw new CommandFailure(CommandFailure.USAGE, refusal);
         }
-        try (ProgressLine progress = Invocation.of(command).progress(what)) {
+        try (ProgressLine progress = Invocation.of(command).progress(label)) {
             return local.run(
-                    wanted,
+                    spec,
                     ProgressListener.of(
                             command.commandLine().getErr()::println,
-                            now -> progress.show(now.bytesDone(), now.bytesTotal(), detail(now))));
+                            update -> progress.show(update.bytesDone(), update.bytesTotal(), detail(update))));
         }
     }
 
-    private static String detail(PrepareProgress now) {
-        return now.finishing().isEmpty()
-                ? String.format(Locale.ROOT, "%,d documents, %,d kept", now.documents(), now.kept())
-                : now.finishing().english();
+    private static String detail(PrepareProgress update) {
+        return update.finishing().isEmpty()
+                ? String.format(Locale.ROOT, "%,d documents, %,d kept", update.documents(), update.kept())
+                : update.finishing().english();
     }
 
     /**
@@ -64,9 +64,9 @@ final class PrepareOutcome {
      */
     static int print(CommandSpec command, PrepareReport report, Path out, boolean json) {
         show(command, report, out, json);
-        Optional<String> nothing = NothingKept.sentence(report);
-        nothing.ifPresent(sentence -> command.commandLine().getErr().println("steel: " + sentence));
-        return nothing.isPresent() ? CommandFailure.FAILED : 0;
+        Optional<String> emptyResultMessage = NothingKept.explain(report);
+        emptyResultMessage.ifPresent(sentence -> command.commandLine().getErr().println("steel: " + sentence));
+        return emptyResultMessage.isPresent() ? CommandFailure.FAILED : 0;
     }
 
     private static void show(CommandSpec command, PrepareReport report, Path out, boolean json) {
@@ -104,14 +104,14 @@ final class PrepareOutcome {
                     tally.quarantined()));
         }
         if (report.dropped() > 0) {
-            stdout.println("dropped most: " + DropCounts.most(report));
+            stdout.println("dropped most: " + DropCounts.formatLargest(report));
         }
         warning.forEach(stdout::println);
         if (!total.leftOut().isEmpty()) {
             stdout.println("fields that this format omits from documents: "
                     + total.leftOut().entrySet().stream()
                             .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
-                            .limit(CAUSES)
+                            .limit(MAX_CAUSES_SHOWN)
                             .map(field -> String.format(
                                     Locale.ROOT, "%s (%,d)", ShownName.of(field.getKey()), field.getValue()))
                             .collect(Collectors.joining(", ")));
@@ -120,7 +120,7 @@ final class PrepareOutcome {
         if (total.quarantined() > 0) {
             stdout.println("records that could not be read: " + out.resolve("quarantine.jsonl"));
             report.quarantine().stream()
-                    .limit(CAUSES)
+                    .limit(MAX_CAUSES_SHOWN)
                     .forEach(cause -> stdout.println(String.format(
                             Locale.ROOT,
                             "  %,d: %s; the first in %s",

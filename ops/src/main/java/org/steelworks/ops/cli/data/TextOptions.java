@@ -21,11 +21,11 @@ public final class TextOptions {
     private String encoding;
 
     public TextFiles read() {
-        return over(TextFiles.USUAL);
+        return withDefaults(TextFiles.DEFAULT);
     }
 
     /** Applies the given options on top of the recipe's settings. */
-    TextFiles over(TextFiles recipe) {
+    TextFiles withDefaults(TextFiles recipe) {
         return new TextFiles(
                 document == null ? recipe.document() : TextFiles.Document.of(document),
                 encoding == null ? recipe.encoding() : Encoding.of(encoding));

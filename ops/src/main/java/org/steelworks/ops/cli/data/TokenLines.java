@@ -22,7 +22,7 @@ import org.steelworks.text.tokens.Tokenizer;
 /** Encodes or decodes JSON lines in parallel, and keeps their order. Only a few batches are in memory at a time. */
 final class TokenLines implements AutoCloseable {
     private static final int BATCH_BYTES = 1 << 16;
-    private static final int LONGEST_LINE = 1 << 28;
+    private static final int MAX_LINE_BYTES = 1 << 28;
 
     private record Line(long number, byte[] bytes) {}
 
@@ -43,8 +43,8 @@ final class TokenLines implements AutoCloseable {
      * batch.
      */
     void run(InputStream in, PrintWriter out) throws IOException {
-        ByteLines input = new ByteLines(in, LONGEST_LINE);
-        Deque<Future<String>> waiting = new ArrayDeque<>();
+        ByteLines input = new ByteLines(in, MAX_LINE_BYTES);
+        Deque<Future<String>> pending = new ArrayDeque<>();
         boolean more = true;
         while (more) {
             List<Line> batch = new ArrayList<>();
@@ -56,53 +56,53 @@ final class TokenLines implements AutoCloseable {
                     batch.add(new Line(input.number(), line));
                 }
             }
-            waiting.add(workers.submit(() -> answers(batch)));
-            while (waiting.size() > (more ? 2 * threads : 0)) {
-                out.print(next(waiting));
+            pending.add(workers.submit(() -> processBatch(batch)));
+            while (pending.size() > (more ? 2 * threads : 0)) {
+                out.print(next(pending));
             }
             out.flush();
         }
     }
 
-    private static String next(Deque<Future<String>> waiting) throws IOException {
+    private static String next(Deque<Future<String>> pending) throws IOException {
         try {
-            return waiting.remove().get();
+            return pending.remove().get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof WrongLine wrong) {
-                throw new IOException(wrong.getMessage(), wrong);
+            if (e.getCause() instanceof WrongLine invalid) {
+                throw new IOException(invalid.getMessage(), invalid);
             }
             throw new IllegalStateException(e.getCause());
         }
     }
 
     private static final class WrongLine extends RuntimeException {
-        WrongLine(long line, String why) {
-            super("standard input, line " + line + ": " + why);
+        WrongLine(long line, String reason) {
+            super("standard input, line " + line + ": " + reason);
         }
     }
 
-    private String answers(List<Line> batch) {
-        StringBuilder answers = new StringBuilder();
+    private String processBatch(List<Line> batch) {
+        StringBuilder output = new StringBuilder();
         for (Line line : batch) {
             JsonNode object = parse(line);
             if (decode) {
-                appendText(answers, line, object.path("ids"));
+                appendText(output, line, object.path("ids"));
             } else {
-                appendIds(answers, line, object.path("text"));
+                appendIds(output, line, object.path("text"));
             }
         }
-        return answers.toString();
+        return output.toString();
     }
 
     private static JsonNode parse(Line line) {
         String text;
         try {
             String decoded = StrictUtf8.decode(line.bytes());
-            boolean marked = line.number() == 1 && decoded.startsWith("\uFEFF");
-            text = marked ? decoded.substring(1) : decoded;
+            boolean hasBom = line.number() == 1 && decoded.startsWith("\uFEFF");
+            text = hasBom ? decoded.substring(1) : decoded;
         } catch (CharacterCodingException e) {
             throw new WrongLine(line.number(), "is not UTF-8; convert the text to UTF-8");
         }
@@ -118,7 +118,7 @@ final class TokenLines implements AutoCloseable {
         return cause.getMessage().lines().findFirst().orElse("it ends too early");
     }
 
-    private void appendIds(StringBuilder answers, Line line, JsonNode text) {
+    private void appendIds(StringBuilder output, Line line, JsonNode text) {
         if (!text.isTextual()) {
             throw new WrongLine(line.number(), "has no string field \"text\"; did you mean --decode?");
         }
@@ -128,14 +128,14 @@ final class TokenLines implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw new WrongLine(line.number(), e.getMessage());
         }
-        answers.append("{\"ids\":[");
+        output.append("{\"ids\":[");
         for (int i = 0; i < ids.length; i++) {
-            answers.append(i == 0 ? "" : ",").append(ids[i]);
+            output.append(i == 0 ? "" : ",").append(ids[i]);
         }
-        answers.append("]}\n");
+        output.append("]}\n");
     }
 
-    private void appendText(StringBuilder answers, Line line, JsonNode list) {
+    private void appendText(StringBuilder output, Line line, JsonNode list) {
         if (!list.isArray()) {
             throw new WrongLine(line.number(), "has no list field \"ids\"");
         }
@@ -153,9 +153,9 @@ final class TokenLines implements AutoCloseable {
             }
             ids[i] = id.intValue();
         }
-        answers.append("{\"text\":\"");
-        JsonStringEncoder.getInstance().quoteAsString(tokenizer.decode(ids, false), answers);
-        answers.append("\"}\n");
+        output.append("{\"text\":\"");
+        JsonStringEncoder.getInstance().quoteAsString(tokenizer.decode(ids, false), output);
+        output.append("\"}\n");
     }
 
     @Override

@@ -56,9 +56,9 @@ public final class TokenizeCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.USAGE, "--threads " + threads + ": at least one thread is needed");
         }
         Streams streams = Invocation.of(spec).streams();
-        try (Tokenizer words = Tokenizer.open(tokenizer);
-                TokenLines lines = new TokenLines(words, decode, threads)) {
-            Invocation.of(spec).note(words.engine());
+        try (Tokenizer loadedTokenizer = Tokenizer.open(tokenizer);
+                TokenLines lines = new TokenLines(loadedTokenizer, decode, threads)) {
+            Invocation.of(spec).note(loadedTokenizer.engine());
             lines.run(streams.in(), streams.out());
         }
         return 0;

@@ -75,10 +75,10 @@ public final class TokenizerCommand implements Runnable {
                     Integer threads,
             @Option(names = "--json", description = "Print the result as JSON.") boolean json)
             throws IOException {
-        int counting = threads == null ? Runtime.getRuntime().availableProcessors() : threads;
+        int threadCount = threads == null ? Runtime.getRuntime().availableProcessors() : threads;
         TokenizerTraining.Outcome outcome;
         try {
-            outcome = train(new TokenizerTraining.Spec(in, out, size, leastCount, counting));
+            outcome = train(new TokenizerTraining.Spec(in, out, size, leastCount, threadCount));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
@@ -120,10 +120,10 @@ public final class TokenizerCommand implements Runnable {
         return 0;
     }
 
-    private TokenizerTraining.Outcome train(TokenizerTraining.Spec wanted) throws IOException {
+    private TokenizerTraining.Outcome train(TokenizerTraining.Spec trainingSpec) throws IOException {
         try (ProgressLine reading = Invocation.of(spec).progress("counting words");
                 ProgressLine merging = Invocation.of(spec).progress("merging pairs")) {
-            return TokenizerTraining.run(wanted, new TokenizerTraining.Progress() {
+            return TokenizerTraining.run(trainingSpec, new TokenizerTraining.Progress() {
                 @Override
                 public void reading(long bytes, long total) {
                     reading.show(bytes, total, "");
@@ -165,8 +165,8 @@ public final class TokenizerCommand implements Runnable {
         List<Path> folders = beside == null ? List.of(folder) : List.of(folder, beside);
         List<Tokenizer> opened = new ArrayList<>();
         try (ProgressLine progress = Invocation.of(spec).progress("encoding")) {
-            for (Path each : folders) {
-                opened.add(Tokenizer.open(each));
+            for (Path tokenizerDir : folders) {
+                opened.add(Tokenizer.open(tokenizerDir));
             }
             List<TokenRates.Rate> rates = in == null
                     ? List.of()
@@ -221,9 +221,9 @@ public final class TokenizerCommand implements Runnable {
         out.println();
         out.printf("%-12s %10s %14s %s%n", "text", "documents", "characters", "characters per token");
         for (TokenRates.Rate rate : rates) {
-            StringBuilder each = new StringBuilder();
+            StringBuilder rateText = new StringBuilder();
             for (int i = 0; i < opened.size(); i++) {
-                each.append(String.format(
+                rateText.append(String.format(
                         Locale.ROOT,
                         "%s%.2f (%s)",
                         i == 0 ? "" : ", ",
@@ -231,7 +231,7 @@ public final class TokenizerCommand implements Runnable {
                         folders.get(i)));
             }
             out.printf(
-                    Locale.ROOT, "%-12s %,10d %,14d %s%n", rate.writing(), rate.documents(), rate.characters(), each);
+                    Locale.ROOT, "%-12s %,10d %,14d %s%n", rate.writing(), rate.documents(), rate.characters(), rateText);
         }
     }
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Converts a fine-tuning dataset, and prints the result. */
 final class TuningOutcome {
     /** The maximum number of causes to print. The quarantine file has all of them. */
-    private static final int CAUSES = 5;
+    private static final int MAX_CAUSES_SHOWN = 5;
 
     private TuningOutcome() {}
 
@@ -35,8 +35,8 @@ final class TuningOutcome {
                     CommandFailure.USAGE,
                     request.set().key() + " is filtered by token count: name a tokenizer folder with --tokenizer");
         }
-        try (Tokenizer counting = Tokenizer.open(tokenizer)) {
-            return run(command, request, text -> counting.encode(text).length);
+        try (Tokenizer loadedTokenizer = Tokenizer.open(tokenizer)) {
+            return run(command, request, text -> loadedTokenizer.encode(text).length);
         }
     }
 
@@ -78,7 +78,7 @@ final class TuningOutcome {
                 .forEach((reason, count) ->
                         stdout.println(String.format(Locale.ROOT, "  %,d skipped: %s", count, reason)));
         report.causes().stream()
-                .limit(CAUSES)
+                .limit(MAX_CAUSES_SHOWN)
                 .forEach(cause -> stdout.println(String.format(
                         Locale.ROOT,
                         "  %,d quarantined: %s; the first in %s, line %d",

@@ -41,7 +41,7 @@ final class AssumedGpuPace {
                 model.layers() * TRAINING_LAYER_SECONDS,
                 rows * FlopCount.ofSequence(model, workload.length()) / (mixed ? BF16_FLOPS : FP32_FLOPS));
         int forwardPasses =
-                (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsStart() ? 1 : 0);
+                (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsStartingWeights() ? 1 : 0);
         double microBatch = pass * (1 + forwardPasses / 2.0);
         if (objective != null && objective.kind() == RunKind.GRPO) {
             double weightBytes = (double) table.base().elements() * (mixed ? Short.BYTES : Float.BYTES);

@@ -41,15 +41,15 @@ record BeforeAndAfter(
             HeldOutAnswers before,
             HeldOutAnswers after)
             throws IOException {
-        String first = rewarded ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE;
-        String last = rewarded ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS;
+        String beforeKey = rewarded ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE;
+        String afterKey = rewarded ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS;
         double scoreBefore = Double.NaN;
         double scoreAfter = Double.NaN;
         try (BufferedReader lines = Files.newBufferedReader(run.resolve("metrics.jsonl"))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 JsonNode step = JSON.readTree(line);
-                scoreBefore = step.path(first).asDouble(scoreBefore);
-                scoreAfter = step.path(last).asDouble(scoreAfter);
+                scoreBefore = step.path(beforeKey).asDouble(scoreBefore);
+                scoreAfter = step.path(afterKey).asDouble(scoreAfter);
             }
         }
         return new BeforeAndAfter(rewarded, scoreBefore, scoreAfter, questions, before, after);
@@ -57,7 +57,7 @@ record BeforeAndAfter(
 
     boolean isWorse() {
         return (rewarded ? scoreAfter < scoreBefore : scoreAfter > scoreBefore)
-                || (before.scored() && after.exact(questions) < before.exact(questions));
+                || (before.scored() && after.exactMatches(questions) < before.exactMatches(questions));
     }
 
     List<String> lines() {
@@ -78,8 +78,8 @@ record BeforeAndAfter(
             lines.add(row(rewarded ? "  reward" : "  loss", decimal(scoreBefore), decimal(scoreAfter)));
         }
         if (before.scored()) {
-            String of = " of " + before.answers().size();
-            lines.add(row("  exact matches", before.exact(questions) + of, after.exact(questions) + of));
+            String totalSuffix = " of " + before.answers().size();
+            lines.add(row("  exact matches", before.exactMatches(questions) + totalSuffix, after.exactMatches(questions) + totalSuffix));
         }
         return lines;
     }
@@ -91,7 +91,7 @@ record BeforeAndAfter(
             summary.put(score + "_before", scoreBefore).put(score + "_after", scoreAfter);
         }
         if (before.scored()) {
-            summary.put("exact_before", before.exact(questions)).put("exact_after", after.exact(questions));
+            summary.put("exact_before", before.exactMatches(questions)).put("exact_after", after.exactMatches(questions));
         }
         ArrayNode answers = summary.put("worse", isWorse()).putArray("answers");
         for (int i = 0; i < before.answers().size(); i++) {
@@ -118,7 +118,7 @@ record BeforeAndAfter(
 
     private static String shown(String text) {
         String line = InputReport.visible(text.strip());
-        String cut = DisplayWidth.NARROW.cut(line, TEXT_COLUMNS);
+        String cut = DisplayWidth.NARROW.truncate(line, TEXT_COLUMNS);
         return cut.length() < line.length() ? cut + "…" : line;
     }
 

@@ -48,11 +48,11 @@ final class ClusterHardware {
     }
 
     /** @throws DeviceMissingException if the user asked for GPUs, and no worker has one */
-    static Hardware of(JsonNode status, Optional<TrainSpec.Device> asked, Consumer<String> say) {
-        boolean forced = asked.equals(Optional.of(TrainSpec.Device.CUDA));
+    static Hardware of(JsonNode status, Optional<TrainSpec.Device> requestedDevice, Consumer<String> log) {
+        boolean forced = requestedDevice.equals(Optional.of(TrainSpec.Device.CUDA));
         List<Node> all = nodes(status);
         if (all.isEmpty()) {
-            say.accept("warning: the cluster has no workers now, so the plan assumes "
+            log.accept("warning: the cluster has no workers now, so the plan assumes "
                     + (forced
                             ? "one GPU with bf16 and " + GpuBudget.size(ASSUMED_GPU.totalBytes())
                             : "one CPU worker"));
@@ -61,9 +61,9 @@ final class ClusterHardware {
         }
         List<Node> withGpus = all.stream().filter(node -> node.gpus() > 0).toList();
         if (withGpus.size() == all.size()) {
-            return weakest(all, forced || asked.isEmpty());
+            return weakest(all, forced || requestedDevice.isEmpty());
         }
-        String lacking = "node "
+        String missingGpuMessage = "node "
                 + all.stream()
                         .filter(node -> node.gpus() == 0)
                         .findFirst()
@@ -73,15 +73,15 @@ final class ClusterHardware {
                         .asText()
                 + " has workers but no GPU that is set up: run steel gpu install there and restart the node";
         if (forced && withGpus.isEmpty()) {
-            throw new DeviceMissingException(lacking + ", or give --device cpu");
+            throw new DeviceMissingException(missingGpuMessage + ", or give --device cpu");
         }
         if (forced) {
-            say.accept("warning: " + lacking + ", or drain it");
-        } else if (asked.isEmpty()
+            log.accept("warning: " + missingGpuMessage + ", or drain it");
+        } else if (requestedDevice.isEmpty()
                 && all.stream()
                         .anyMatch(node -> node.gpus() > 0
                                 || !node.figures().path("devices").isEmpty())) {
-            say.accept("The job will use CPUs, because " + lacking + ", or drain it");
+            log.accept("The job will use CPUs, because " + missingGpuMessage + ", or drain it");
         }
         return weakest(forced ? withGpus : all, forced);
     }
@@ -112,9 +112,9 @@ final class ClusterHardware {
                         .allMatch(node -> node.processors().path("cpu_bf16").asBoolean()));
     }
 
-    private static GpuBudget weaker(GpuBudget one, GpuBudget other) {
-        GpuBudget fuller = one.freeBytes() <= other.freeBytes() ? one : other;
-        return new GpuBudget(Math.min(one.capability(), other.capability()), fuller.totalBytes(), fuller.freeBytes());
+    private static GpuBudget weaker(GpuBudget first, GpuBudget second) {
+        GpuBudget fuller = first.freeBytes() <= second.freeBytes() ? first : second;
+        return new GpuBudget(Math.min(first.capability(), second.capability()), fuller.totalBytes(), fuller.freeBytes());
     }
 
     private static List<Node> nodes(JsonNode status) {

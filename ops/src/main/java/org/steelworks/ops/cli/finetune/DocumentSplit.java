@@ -46,12 +46,12 @@ record DocumentSplit(Path folder, long leftOut) {
     private static final int OPENING_CHARACTERS = 80;
 
     static DocumentSplit write(DataLayout layout, Path folder) throws IOException {
-        Path all = folder.resolve("documents.tmp");
+        Path documentsFile = folder.resolve("documents.tmp");
         Set<UUID> seen = new HashSet<>();
         AtomicLong duplicates = new AtomicLong();
-        long without;
-        try (Writer out = Files.newBufferedWriter(all)) {
-            without = layout.forEachDocument(text -> {
+        long withoutText;
+        try (Writer out = Files.newBufferedWriter(documentsFile)) {
+            withoutText = layout.forEachDocument(text -> {
                 if (!seen.add(UUID.nameUUIDFromBytes(text.strip().getBytes(StandardCharsets.UTF_8)))) {
                     duplicates.incrementAndGet();
                     return;
@@ -63,17 +63,17 @@ record DocumentSplit(Path folder, long leftOut) {
                 }
             });
         }
-        if (Files.size(all) < MIN_BYTES) {
+        if (Files.size(documentsFile) < MIN_BYTES) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
                     "the data has no examples and only %,d bytes of text, which is too little to train on: give at least"
                             + " %,d bytes of documents, or ten questions with answers",
-                    Files.size(all),
+                    Files.size(documentsFile),
                     MIN_BYTES));
         }
-        HeldOutText.split(List.of(all), folder.resolve(ExampleSplit.TRAIN), folder.resolve(ExampleSplit.HELD_OUT));
-        Files.delete(all);
-        return new DocumentSplit(folder, without + duplicates.get());
+        HeldOutText.split(List.of(documentsFile), folder.resolve(ExampleSplit.TRAIN), folder.resolve(ExampleSplit.HELD_OUT));
+        Files.delete(documentsFile);
+        return new DocumentSplit(folder, withoutText + duplicates.get());
     }
 
     /** Packs both splits, and returns the index of the training shards. */

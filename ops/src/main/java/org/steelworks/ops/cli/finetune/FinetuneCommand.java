@@ -137,30 +137,30 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         boolean local = !spec.commandLine().getParseResult().hasMatchedOption("--cluster");
-        Optional<TrainSpec.Device> asked = device.asked(sets);
+        Optional<TrainSpec.Device> requestedDevice = device.requested(sets);
         // a cluster that cannot be reached is reported before any work
         JsonNode status = local ? null : cluster.client().status();
         Request request = request();
         OutputFolder folder = new OutputFolder(out.toAbsolutePath().normalize());
-        Consumer<String> say = spec.commandLine().getErr()::println;
+        Consumer<String> log = spec.commandLine().getErr()::println;
         if (folder.isPlanned()) {
             requireResumable(folder, request);
-            TrainSpec.Device began = device.requireSame(folder.recipe(), "--out");
+            TrainSpec.Device originalDevice = device.requireSame(folder.recipe(), "--out");
             if (local) {
-                DeviceChoice.gpus(Optional.of(began), say);
+                DeviceChoice.gpus(Optional.of(originalDevice), log);
             }
         } else {
             requireInputs(request);
 
             Hardware hardware = local
-                    ? Hardware.here(DeviceChoice.gpus(asked, say).stream()
+                    ? Hardware.ofThisMachine(DeviceChoice.gpus(requestedDevice, log).stream()
                             .map(gpu -> gpu.forWorkers(1))
                             .toList())
-                    : ClusterHardware.of(status, asked, say);
+                    : ClusterHardware.of(status, requestedDevice, log);
             plan(
                     folder,
                     request,
-                    new Planner(spec, request, folder, hardware, asked.isPresent(), training.overrides()));
+                    new Planner(spec, request, folder, hardware, requestedDevice.isPresent(), training.overrides()));
         }
         return local ? train(folder, request) : submit(folder);
     }
@@ -189,7 +189,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 (onHub ? model : absolute(model)).toString(),
                 data.stream().map(FinetuneCommand::absolute).distinct().toList(),
                 columns,
-                rewardWords(),
+                rewardCommand(),
                 full ? FinetuneRule.Method.FULL : method,
                 minutes,
                 settings);
@@ -199,7 +199,7 @@ public final class FinetuneCommand implements Callable<Integer> {
      * Parses {@code --reward} into a name or a command. Makes file paths absolute, because the recipe is in another
      * folder.
      */
-    private List<String> rewardWords() {
+    private List<String> rewardCommand() {
         if (reward == null || ObjectiveSpec.Grpo.REWARDS.contains(reward)) {
             return reward == null ? List.of() : List.of(reward);
         }
@@ -267,7 +267,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
         HubRecipes.download(spec, recipe);
         RunSpec.Training run = recipe.training();
-        HeldOutAnswers before = answersBefore(spec, folder, run, DeviceChoice.forAnswers(run), request.seconds());
+        HeldOutAnswers before = answersBefore(spec, folder, run, DeviceChoice.forInference(run), request.seconds());
         if (!Files.exists(folder.model())) {
             int exitCode = training.run(spec, recipe, folder.recipe().toString(), folder.run());
             if (!training.succeeded()) {
@@ -301,7 +301,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 run,
                 device,
                 questions(folder, run),
-                FinetuneRule.MEASURING * budget);
+                FinetuneRule.EVAL_TIME_FRACTION * budget);
         OutputFolder.publish(folder.before(), JSON.writeValueAsString(before));
         return before;
     }

@@ -21,7 +21,7 @@ record FinetuneRule(Model model, Data data, Method method) {
     /**
      * The fraction of the time budget for one validation, and for one round of held-out answers. Each happens twice.
      */
-    static final double MEASURING = 0.03;
+    static final double EVAL_TIME_FRACTION = 0.03;
 
     /** A smaller model has learnt too little for an adapter to build on, and needs higher rates. */
     private static final long TOY_PARAMETERS = 10_000_000;
@@ -30,7 +30,7 @@ record FinetuneRule(Model model, Data data, Method method) {
     private static final double LORA_TOKENS = 20e6;
 
     /** In a short run, many small steps learn more than a few large ones. */
-    private static final int WANTED_STEPS = 200;
+    private static final int TARGET_STEPS = 200;
 
     private static final int MIN_STEPS = 40;
     private static final int MAX_BATCH = 32;
@@ -44,7 +44,7 @@ record FinetuneRule(Model model, Data data, Method method) {
     private static final int GPU_MICRO_BATCH_TOKENS = 8192;
 
     /** Examples up to this length are never left out as outliers. */
-    private static final int ALWAYS_KEPT = 256;
+    private static final int ALWAYS_KEPT_TOKENS = 256;
 
     /** Answers up to this mean length give little signal per example, so they are repeated more often. */
     private static final int LABEL_TOKENS = 16;
@@ -77,7 +77,7 @@ record FinetuneRule(Model model, Data data, Method method) {
      * @param answerTokens the mean answer length
      */
     record Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens) {
-        int within(double share) {
+        int lengthQuantile(double share) {
             return lengths.get((int) Math.ceil(share * lengths.size()) - 1);
         }
     }
@@ -112,19 +112,19 @@ record FinetuneRule(Model model, Data data, Method method) {
      */
     Choice choose(Machine machine, double budget, double overhead) {
         // training gets at least half of the budget, even if start-up then makes the command exceed it
-        double seconds = Math.max(budget / 2, budget * (1 - 2 * MEASURING) - overhead);
+        double seconds = Math.max(budget / 2, budget * (1 - 2 * EVAL_TIME_FRACTION) - overhead);
         int batch = batch(maxEpochs() * (double) data.examples());
-        Reasoned how = method(machine);
-        Shape shape = fitted(machine, how.lora(), Math.min(batch, batch(MIN_STEPS * 4)));
-        double seen = Math.min(
+        Reasoned methodChoice = method(machine);
+        Shape shape = fitShape(machine, methodChoice.lora(), Math.min(batch, batch(MIN_STEPS * 4)));
+        double totalExamples = Math.min(
                 maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
         if (method == Method.AUTO
-                && how.lora()
-                && seen * meanLength() > LORA_TOKENS
+                && methodChoice.lora()
+                && totalExamples * meanLength() > LORA_TOKENS
                 && fits(machine, smallest(false))) {
-            how = new Reasoned(false, "there is more data and time than an adapter can use");
+            methodChoice = new Reasoned(false, "there is more data and time than an adapter can use");
         }
-        shape = fitted(machine, how.lora(), batch(seen));
+        shape = fitShape(machine, methodChoice.lora(), batch(totalExamples));
         double step = machine.stepSeconds(shape);
         if (step > seconds) {
             throw new IllegalArgumentException(format(
@@ -132,13 +132,13 @@ record FinetuneRule(Model model, Data data, Method method) {
                             + " more, or use a smaller model",
                     step, (long) Math.ceil((10 * step + overhead) / 60)));
         }
-        long enough = (long) Math.ceil(maxEpochs() * (double) data.examples() / examples(shape));
-        long steps = Math.min(enough, (long) (seconds / step));
+        long maxSteps = (long) Math.ceil(maxEpochs() * (double) data.examples() / examples(shape));
+        long steps = Math.min(maxSteps, (long) (seconds / step));
         double rate = rate(shape.lora());
         double validationShare = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
         double validation = validationShare * step * shape.microBatch() / shape.rows();
-        int batches = (int) Math.max(2, Math.min(200, MEASURING * budget / validation));
-        return new Choice(shape, steps, rate, steps / 20, batches, reasons(how, shape, steps, steps == enough, step));
+        int batches = (int) Math.max(2, Math.min(200, EVAL_TIME_FRACTION * budget / validation));
+        return new Choice(shape, steps, rate, steps / 20, batches, reasons(methodChoice, shape, steps, steps == maxSteps, step));
     }
 
     /**
@@ -170,29 +170,29 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     /** The sequence length that keeps all examples but outliers, which would make every step slow. */
-    int longest() {
-        if (data.within(0.5) > model.context()) {
+    int maxLength() {
+        if (data.lengthQuantile(0.5) > model.context()) {
             throw new IllegalArgumentException(format(
                     "most examples are longer than the model's context of %,d tokens (the median is %,d): shorten or"
                             + " split them, or use a model with a longer context",
-                    model.context(), data.within(0.5)));
+                    model.context(), data.lengthQuantile(0.5)));
         }
-        int usual = Math.max(ALWAYS_KEPT, data.within(0.95) * 3 / 2);
-        int limit = Math.min(usual, model.context());
-        int longest = data.lengths().stream()
+        int outlierLimit = Math.max(ALWAYS_KEPT_TOKENS, data.lengthQuantile(0.95) * 3 / 2);
+        int limit = Math.min(outlierLimit, model.context());
+        int maxLength = data.lengths().stream()
                 .filter(length -> length <= limit)
                 .max(Integer::compare)
                 .orElseThrow();
         // examples outside the sample may be a little longer
         return data.kind() == RunKind.PRETRAIN || data.lengths().size() >= data.examples()
-                ? longest
-                : Math.min(limit, longest * 5 / 4);
+                ? maxLength
+                : Math.min(limit, maxLength * 5 / 4);
     }
 
     private double meanLength() {
-        int longest = longest();
+        int maxLength = maxLength();
         return data.lengths().stream()
-                .filter(length -> length <= longest)
+                .filter(length -> length <= maxLength)
                 .mapToInt(Integer::intValue)
                 .average()
                 .orElseThrow();
@@ -207,25 +207,25 @@ record FinetuneRule(Model model, Data data, Method method) {
         };
     }
 
-    /** Returns the batch size, a power of two, for a run that trains on {@code seen} examples in total. */
-    private int batch(double seen) {
-        int least =
+    /** Returns the batch size, a power of two, for a run that trains on {@code totalExamples} examples in total. */
+    private int batch(double totalExamples) {
+        int minBatch =
                 switch (data.kind()) {
                     case PRETRAIN -> 1;
                     case GRPO -> 2;
-                    default -> seen < 4 * MIN_STEPS ? 2 : 4;
+                    default -> totalExamples < 4 * MIN_STEPS ? 2 : 4;
                 };
-        return Math.max(least, Integer.highestOneBit((int) Math.min(MAX_BATCH, seen / WANTED_STEPS)));
+        return Math.max(minBatch, Integer.highestOneBit((int) Math.min(MAX_BATCH, totalExamples / TARGET_STEPS)));
     }
 
     private Shape shape(boolean lora, int batch, int microBatchTokens, boolean recomputes) {
         boolean packed = data.kind() == RunKind.SFT && model.dense();
-        int length = longest();
+        int length = maxLength();
         int rows = batch;
         if (packed) {
             double tokens = (batch + 0.5) * meanLength();
-            int wanted = Math.max(length, (int) Math.min(PACKED_TOKENS, tokens));
-            length = Math.min(model.context(), (wanted + 7) / 8 * 8);
+            int targetLength = Math.max(length, (int) Math.min(PACKED_TOKENS, tokens));
+            length = Math.min(model.context(), (targetLength + 7) / 8 * 8);
             rows = Integer.highestOneBit((int) Math.max(1, Math.round(tokens / length)));
         }
         int microBatch = Math.min(rows, Integer.highestOneBit(Math.max(1, microBatchTokens / length)));
@@ -242,11 +242,11 @@ record FinetuneRule(Model model, Data data, Method method) {
         return shape(lora, 1, 1, true);
     }
 
-    private Shape fitted(Machine machine, boolean lora, int batch) {
-        Shape lean = shape(lora, batch, 1, false);
+    private Shape fitShape(Machine machine, boolean lora, int batch) {
+        Shape singleRow = shape(lora, batch, 1, false);
         Stream<Shape> fast = machine.gpus() == 0
-                ? Stream.of(shape(lora, batch, MICRO_BATCH_TOKENS, false), lean)
-                : gpuShapes(lean, machine.gpus());
+                ? Stream.of(shape(lora, batch, MICRO_BATCH_TOKENS, false), singleRow)
+                : gpuShapes(singleRow, machine.gpus());
         return Stream.concat(fast, Stream.of(shape(lora, batch, 1, true), smallest(lora)))
                 .filter(shape -> fits(machine, shape))
                 .findFirst()
@@ -254,10 +254,10 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     /** Returns candidate shapes, from the largest micro-batch that keeps all GPUs busy down to one row. */
-    private static Stream<Shape> gpuShapes(Shape lean, int gpus) {
-        int most = Math.min(lean.rows() / Integer.highestOneBit(gpus), GPU_MICRO_BATCH_TOKENS / lean.length());
-        return Stream.iterate(Integer.highestOneBit(Math.max(1, most)), rows -> rows > 0, rows -> rows / 2)
-                .map(rows -> new Shape(lean.lora(), lean.length(), lean.rows(), rows, lean.packed(), false));
+    private static Stream<Shape> gpuShapes(Shape singleRow, int gpus) {
+        int maxMicroBatch = Math.min(singleRow.rows() / Integer.highestOneBit(gpus), GPU_MICRO_BATCH_TOKENS / singleRow.length());
+        return Stream.iterate(Integer.highestOneBit(Math.max(1, maxMicroBatch)), rows -> rows > 0, rows -> rows / 2)
+                .map(rows -> new Shape(singleRow.lora(), singleRow.length(), singleRow.rows(), rows, singleRow.packed(), false));
     }
 
     /** Refuses a model that does not fit however short the examples are. Call it on a rule with minimal data. */
@@ -276,7 +276,7 @@ record FinetuneRule(Model model, Data data, Method method) {
                 (anyLength ? "at least " : "") + shortage.sizes(),
                 !lora && model.dense() && fits(machine, smallest(true)) ? "--lora or " : "",
                 anyLength ? "" : " or shorter examples",
-                shortage.otherwise()));
+                shortage.otherRemedies()));
     }
 
     private static boolean fits(Machine machine, Shape shape) {
@@ -293,22 +293,22 @@ record FinetuneRule(Model model, Data data, Method method) {
      * supervised training.
      */
     private double rate(boolean lora) {
-        double narrowness = Math.min(2, BASE_WIDTH / model.width());
-        double imitation = lora ? 6e-4 * Math.sqrt(narrowness) : 1e-4 * narrowness;
+        double widthScale = Math.min(2, BASE_WIDTH / model.width());
+        double supervisedRate = lora ? 6e-4 * Math.sqrt(widthScale) : 1e-4 * widthScale;
         if (model.isToy()) {
-            imitation = 2e-3;
+            supervisedRate = 2e-3;
         }
-        boolean imitates = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
+        boolean supervised = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
         // few groups of a short GRPO run have different rewards, so each of them must move the adapter far
         double adapterShare = data.kind() == RunKind.GRPO ? 1.0 / 2 : 1.0 / 6;
-        double rate = imitation * (imitates ? 1 : lora ? adapterShare : 1.0 / 10);
+        double rate = supervisedRate * (supervised ? 1 : lora ? adapterShare : 1.0 / 10);
         return new BigDecimal(rate).round(new MathContext(2)).doubleValue();
     }
 
-    private List<String> reasons(Reasoned how, Shape shape, long steps, boolean endsEarly, double step) {
+    private List<String> reasons(Reasoned methodChoice, Shape shape, long steps, boolean endsEarly, double step) {
         double epochs = steps * examples(shape) / data.examples();
         List<String> lines = new ArrayList<>();
-        lines.add("Method: " + (how.lora() ? "LoRA of rank " + RANK : "full training") + ", because " + how.reason());
+        lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + RANK : "full training") + ", because " + methodChoice.reason());
         lines.add(format(
                 "Batch:  %.0f per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
                 examples(shape),
@@ -323,16 +323,16 @@ record FinetuneRule(Model model, Data data, Method method) {
                 endsEarly
                         ? "the run ends early, because more would memorize the data"
                         : "more do not fit into the time"));
-        long over = data.lengths().stream()
+        long tooLong = data.lengths().stream()
                 .filter(length -> length > shape.length())
                 .count();
-        if (over > 0) {
+        if (tooLong > 0) {
             lines.add(format(
                     "warning: %.1f %% of the examples are longer than %,d tokens (%s) and are left out: shorten or split"
                             + " them to train on them",
-                    100.0 * over / data.lengths().size(),
+                    100.0 * tooLong / data.lengths().size(),
                     shape.length(),
-                    data.within(1) > model.context()
+                    data.lengthQuantile(1) > model.context()
                             ? format("the model's context is %,d", model.context())
                             : "far more than the others"));
         }

@@ -24,7 +24,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
     private static final long NODE_BYTES = 1L << 30;
 
     /** This machine, with a worker for each of these GPUs, or else with one worker that has all cores. */
-    static Hardware here(List<GpuBudget> gpus) {
+    static Hardware ofThisMachine(List<GpuBudget> gpus) {
         int workers = Math.max(1, gpus.size());
         return new Hardware(
                 true,
@@ -32,7 +32,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
                 workers,
                 workers,
                 MachineFacts.read().memoryBytes(),
-                DeviceFacts.multipliesBfloat16(Placement.HOST));
+                DeviceFacts.hasNativeBf16(Placement.HOST));
     }
 
     boolean hasGpus() {
@@ -40,7 +40,7 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
     }
 
     Hardware withoutGpus() {
-        return local ? here(List.of()) : new Hardware(false, List.of(), workers, perMachine, memoryBytes, cpuBf16);
+        return local ? ofThisMachine(List.of()) : new Hardware(false, List.of(), workers, perMachine, memoryBytes, cpuBf16);
     }
 
     /** Returns the host memory that the busiest machine needs for a run with {@code count} workers. */

@@ -62,7 +62,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             throws IOException, InterruptedException {
         RunKind kind = run.kind();
         try (LanguageModel model = load(path, run, device)) {
-            if (kind.tunes() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
+            if (kind.isFineTuning() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
                 model.usePlainFormat();
             }
             List<Integer> lengths = new ArrayList<>();
@@ -90,17 +90,17 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     /** Generates another model's answers to the same questions. */
     HeldOutAnswers after(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
-        try (LanguageModel model = load(path, run, DeviceChoice.forAnswers(run))) {
-            List<Integer> asked = answers.stream().map(Answer::question).toList();
+        try (LanguageModel model = load(path, run, DeviceChoice.forInference(run))) {
+            List<Integer> questionIndexes = answers.stream().map(Answer::question).toList();
             return new HeldOutAnswers(
                     scored,
                     maxTokens,
-                    generate(model, run.kind(), questions, asked, maxTokens, Double.POSITIVE_INFINITY));
+                    generate(model, run.kind(), questions, questionIndexes, maxTokens, Double.POSITIVE_INFINITY));
         }
     }
 
     /** Counts the answers that equal the expected one, ignoring reasoning and surrounding white space. */
-    long exact(List<ExampleSplit.Question> questions) {
+    long exactMatches(List<ExampleSplit.Question> questions) {
         return answers.stream()
                 .filter(answer ->
                         matches(answer.text(), questions.get(answer.question()).answer()))
@@ -123,7 +123,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     }
 
     private static LanguageModel load(Path path, RunSpec.Training run, ModelDevice device) throws IOException {
-        Thinking thinking = run.kind().tunes() ? run.examples().thinking() : Thinking.AUTO;
+        Thinking thinking = run.kind().isFineTuning() ? run.examples().thinking() : Thinking.AUTO;
         return LanguageModel.load(new ModelChoice(path, null, null, thinking), device);
     }
 
@@ -147,12 +147,12 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             LanguageModel model,
             RunKind kind,
             List<ExampleSplit.Question> questions,
-            List<Integer> asked,
+            List<Integer> questionIndexes,
             int maxTokens,
             double seconds)
             throws IOException, InterruptedException {
-        TextGenerator texts = new TextGenerator(model);
-        Set<Integer> stops = kind == RunKind.PRETRAIN ? texts.usualStops() : texts.chatStops();
+        TextGenerator textGenerator = new TextGenerator(model);
+        Set<Integer> stops = kind == RunKind.PRETRAIN ? textGenerator.defaultStops() : textGenerator.chatStops();
         IntSummaryStatistics expected = reasoningLengths(model, questions);
         int reasoningTokens = (int)
                 Math.min(AnswerBudget.MAX_REASONING_TOKENS, Math.max(MIN_REASONING_TOKENS, 2L * expected.getMax()));
@@ -160,29 +160,29 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         List<Answer> answers = new ArrayList<>();
         long startNs = 0;
         try (SharedGenerator generator =
-                model.share(new SharedGenerator.Limits(BATCH, BATCH, model.cacheRoom(BATCH), 0))) {
-            while (answers.size() < asked.size()
+                model.share(new SharedGenerator.Limits(BATCH, BATCH, model.cacheBudget(BATCH), 0))) {
+            while (answers.size() < questionIndexes.size()
                     && (answers.isEmpty()
                             || (System.nanoTime() - startNs) / 1e9 * growth(answers, expected) < seconds)) {
-                int end = Math.min(asked.size(), answers.size() + (answers.isEmpty() ? SHOWN : BATCH));
+                int end = Math.min(questionIndexes.size(), answers.size() + (answers.isEmpty() ? SHOWN : BATCH));
                 List<Collected> batch = new ArrayList<>();
-                for (int question : asked.subList(answers.size(), end)) {
-                    boolean inside = kind != RunKind.PRETRAIN
+                for (int question : questionIndexes.subList(answers.size(), end)) {
+                    boolean startsInReasoning = kind != RunKind.PRETRAIN
                             && model.chat()
                                     .opensReasoning(new ChatRequest(
                                             questions.get(question).prompt()));
-                    Collected one = new Collected(
-                            inside, new AnswerBudget(model.tokenizer(), inside, reasoningTokens, maxTokens));
-                    batch.add(one);
-                    generator.begin(prompt(model, kind, questions.get(question)), request, one, () -> false);
+                    Collected collector = new Collected(
+                            startsInReasoning, new AnswerBudget(model.tokenizer(), startsInReasoning, reasoningTokens, maxTokens));
+                    batch.add(collector);
+                    generator.begin(prompt(model, kind, questions.get(question)), request, collector, () -> false);
                 }
-                for (Collected one : batch) {
-                    int[] ids = one.await();
+                for (Collected collector : batch) {
+                    int[] ids = collector.await();
                     answers.add(new Answer(
-                            asked.get(answers.size()),
-                            FinalAnswer.withOpeningTag(texts.text(ids), one.startsInside),
+                            questionIndexes.get(answers.size()),
+                            FinalAnswer.withOpeningTag(textGenerator.text(ids), collector.startsInside),
                             ids.length,
-                            Math.exp(one.logProb)));
+                            Math.exp(collector.logProb)));
                 }
                 if (end <= SHOWN) {
                     // the first answers wait for the JIT compiler, so their time does not count
@@ -235,7 +235,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         }
 
         @Override
-        public void onEnd(Completion.End how) {
+        public void onEnd(Completion.End finishReason) {
             ended.countDown();
         }
 

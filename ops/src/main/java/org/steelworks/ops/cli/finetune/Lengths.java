@@ -32,7 +32,7 @@ record Lengths(List<Integer> all, double answer) {
                 unlimited(limited.objective()),
                 UNLIMITED,
                 limited.tokenizer(),
-                limited.own(),
+                limited.modelTemplate(),
                 limited.answers());
         List<Integer> lengths = new ArrayList<>();
         IntSummaryStatistics answers = new IntSummaryStatistics();
@@ -44,7 +44,7 @@ record Lengths(List<Integer> all, double answer) {
                         .max()
                         .orElseThrow());
                 answers.accept((int) Arrays.stream(example.rows().get(0))
-                        .filter(MarkedToken::isLearnt)
+                        .filter(MarkedToken::isTarget)
                         .count());
             });
         }
@@ -65,7 +65,7 @@ record Lengths(List<Integer> all, double answer) {
         if (!(objective.method() instanceof ObjectiveSpec.Grpo grpo)) {
             return objective;
         }
-        ObjectiveSpec.Grpo any = new ObjectiveSpec.Grpo(
+        ObjectiveSpec.Grpo unlimitedGrpo = new ObjectiveSpec.Grpo(
                 grpo.completions(),
                 UNLIMITED,
                 1,
@@ -80,6 +80,6 @@ record Lengths(List<Integer> all, double answer) {
                 grpo.command(),
                 false,
                 false);
-        return new ObjectiveSpec(objective.sampleLength(), any);
+        return new ObjectiveSpec(objective.sampleLength(), unlimitedGrpo);
     }
 }

@@ -75,8 +75,8 @@ record OutputFolder(Path dir) {
     /** Removes the folders that {@link #begin} created. */
     void discard() throws IOException {
         new DirectoryStore(dir).delete(SPLIT);
-        try (Stream<Path> left = Files.list(dir)) {
-            if (left.findAny().isEmpty()) {
+        try (Stream<Path> remaining = Files.list(dir)) {
+            if (remaining.findAny().isEmpty()) {
                 Files.delete(dir);
             }
         }

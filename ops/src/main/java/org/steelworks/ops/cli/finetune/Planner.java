@@ -69,10 +69,10 @@ final class Planner implements FinetuneRule.Machine {
      * Corrects the probe's step time, which is too low: it omits waiting for the node, and its few layers stay in the
      * CPU cache.
      */
-    private static final double OPTIMISM = 1.15;
+    private static final double PROBE_CORRECTION = 1.15;
 
     /** The correction for GRPO, as measured with SmolLM2-135M. */
-    private static final double GRPO_OPTIMISM = 1.6;
+    private static final double GRPO_PROBE_CORRECTION = 1.6;
 
     private static final int COMPLETIONS = 8;
 
@@ -80,21 +80,21 @@ final class Planner implements FinetuneRule.Machine {
     private final Request request;
     private final OutputFolder folder;
     private final boolean local;
-    private final boolean deviceAsked;
+    private final boolean deviceRequested;
     private final List<String> settings;
-    private final Consumer<String> say;
+    private final Consumer<String> log;
     private final long startNs = System.nanoTime();
-    private final Map<FinetuneRule.Shape, Double> paces = new HashMap<>();
+    private final Map<FinetuneRule.Shape, Double> stepSecondsCache = new HashMap<>();
     private RecipeDraft draft = new RecipeDraft();
     private Hardware hardware;
     private RunKind kind;
     private int layers;
 
     /** Recipe overrides that apply only while measuring. */
-    private List<String> probed = List.of();
+    private List<String> probeOverrides = List.of();
 
     /**
-     * @param deviceAsked whether the user named the device
+     * @param deviceRequested whether the user named the device
      * @param workerSettings the keys that {@code --workers} and {@code --threads} stand for
      */
     Planner(
@@ -102,17 +102,17 @@ final class Planner implements FinetuneRule.Machine {
             Request request,
             OutputFolder folder,
             Hardware hardware,
-            boolean deviceAsked,
+            boolean deviceRequested,
             List<String> workerSettings) {
         this.command = command;
         this.request = request;
         this.folder = folder;
         this.hardware = hardware;
         this.local = hardware.local();
-        this.deviceAsked = deviceAsked;
+        this.deviceRequested = deviceRequested;
         this.settings = Stream.concat(request.settings().stream(), workerSettings.stream())
                 .toList();
-        this.say = command.commandLine().getErr()::println;
+        this.log = command.commandLine().getErr()::println;
     }
 
     /** Writes the data and the recipe. */
@@ -122,31 +122,31 @@ final class Planner implements FinetuneRule.Machine {
         kind = kind(layout.content());
         draft = draft.with("kind", kind.key()).withText("model.init", request.model());
         FinetuneRule rule = kind == RunKind.PRETRAIN ? documents(layout) : examples(layout);
-        double starting = OverheadPlan.seconds(
+        double startupSeconds = OverheadPlan.seconds(
                 4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
-        FinetuneRule.Choice choice = rule.choose(this, request.seconds(), starting + elapsed());
+        FinetuneRule.Choice choice = rule.choose(this, request.seconds(), startupSeconds + elapsed());
         Recipe first = read(shaped(choice.shape()));
         requireDisk(first.training());
         HubRecipes.download(command, first);
         if (local) {
             // All input is validated by now. The exported model will take about as long to answer, so this time counts
             // twice.
-            double began = elapsed();
+            double answersStart = elapsed();
             Invocation.of(command).note("Answering held-out questions with the starting model");
             FinetuneCommand.answersBefore(
-                    command, folder, first.training(), DeviceChoice.forAnswers(first.training()), request.seconds());
-            choice = rule.choose(this, request.seconds(), starting + 2 * elapsed() - began);
+                    command, folder, first.training(), DeviceChoice.forInference(first.training()), request.seconds());
+            choice = rule.choose(this, request.seconds(), startupSeconds + 2 * elapsed() - answersStart);
         }
         requireDisk(read(shaped(choice.shape())).training());
         describeGpus(choice.shape());
-        choice.reasons().forEach(say);
+        choice.reasons().forEach(log);
         if (!local) {
-            say.accept("The steps fit "
+            log.accept("The steps fit "
                     + (hardware.hasGpus() ? "an assumed speed of the GPUs" : "workers with this machine's CPU")
                     + "; the cluster may be faster or slower.");
         }
         if (!request.settings().isEmpty()) {
-            say.accept("Your settings replace these choices: " + String.join(", ", request.settings()));
+            log.accept("Your settings replace these choices: " + String.join(", ", request.settings()));
         }
         RecipeDraft chosen = shaped(choice.shape())
                 .with("train.steps", choice.steps())
@@ -183,7 +183,7 @@ final class Planner implements FinetuneRule.Machine {
         if (hardware.hasGpus()) {
             RunSpec.Training run = read(shaped(shape)).training();
             int used = workers(run);
-            say.accept(DeviceChoice.describe(
+            log.accept(DeviceChoice.describe(
                             used, hardware.gpus().get(0), run.train().precision())
                     + (used < gpus() ? "; the batch or the memory is too small for all " + gpus() : ""));
         }
@@ -231,7 +231,7 @@ final class Planner implements FinetuneRule.Machine {
         chooseDevice(model);
         ShardIndex index = split.pack(files, model.maxPositions());
         draft = draft.with("train.ignore_index", index.padId()).with("train.loss.normalize", "token");
-        say.accept(String.format(
+        log.accept(String.format(
                 Locale.ROOT,
                 "Data:   plain text with %,d tokens, so continued pretraining; some passages are held out%s",
                 index.tokens(),
@@ -244,8 +244,8 @@ final class Planner implements FinetuneRule.Machine {
 
     private FinetuneRule examples(DataLayout layout) throws IOException, InterruptedException {
         ExampleSplit split = ExampleSplit.write(layout, kind, folder.split());
-        split.report().forEach(say);
-        say.accept(String.format(
+        split.report().forEach(log);
+        log.accept(String.format(
                 Locale.ROOT,
                 "Data:   %s, so %s; %,d to train on and %,d held out",
                 kind == RunKind.GRPO ? "prompts with a reward" : name(layout.content()),
@@ -257,7 +257,7 @@ final class Planner implements FinetuneRule.Machine {
         new TreeMap<>(layout.fields()).forEach((role, column) -> draft = draft.withText(role.recipeKey(), column));
         addObjective();
         writeSample();
-        probed = List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
+        probeOverrides = List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
         Recipe recipe = sampleRecipe();
         HubRecipes.downloadTokenizer(command, recipe);
         draft = draft.with("data.template", recipe.training().examples().template());
@@ -268,7 +268,7 @@ final class Planner implements FinetuneRule.Machine {
         HubRecipes.download(command, recipe);
         Optional<UntrainedEnd> untrained = UntrainedEnd.of(recipe.training());
         if (untrained.isPresent() && untrained.get().plainWorks() && mayUsePlain(recipe)) {
-            say.accept("Format: plain, because the model was not trained on the end token "
+            log.accept("Format: plain, because the model was not trained on the end token "
                     + untrained.get().token() + " of its chat format");
             draft = draft.with("data.template", ExamplesSpec.PLAIN);
             recipe = sampleRecipe();
@@ -286,13 +286,13 @@ final class Planner implements FinetuneRule.Machine {
         FinetuneRule rule =
                 rule(model, knowsMarkers, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
         if (kind == RunKind.GRPO) {
-            chooseSampling(rule.longest(), lengths);
+            chooseSampling(rule.maxLength(), lengths);
         }
         return rule;
     }
 
     private Recipe sampleRecipe() {
-        return read(draft.withAll(probed)
+        return read(draft.withAll(probeOverrides)
                 .with(kind == RunKind.GRPO ? "grpo.prompt_tokens" : "data.sequence_length", 1)
                 .withAll(kind == RunKind.GRPO ? List.of("grpo.new_tokens=1") : List.of()));
     }
@@ -349,25 +349,25 @@ final class Planner implements FinetuneRule.Machine {
      * Empties the default system prompt if that saves enough tokens. It teaches nothing, and can be half of a short
      * example. The export keeps the empty prompt.
      */
-    private Lengths withEmptySystem(Lengths usual) throws IOException {
-        RecipeDraft without = draft.withText("data.system", "");
+    private Lengths withEmptySystem(Lengths original) throws IOException {
+        RecipeDraft emptySystemDraft = draft.withText("data.system", "");
         Lengths shorter;
         try {
-            shorter = Lengths.of(read(without.withAll(probed).with("data.sequence_length", 1))
+            shorter = Lengths.of(read(emptySystemDraft.withAll(probeOverrides).with("data.sequence_length", 1))
                     .training());
         } catch (IllegalArgumentException e) {
             // the template has no system role
-            return usual;
+            return original;
         }
-        double saving = 1 - shorter.mean() / usual.mean();
-        if (saving < MIN_SAVING || shorter.all().size() < usual.all().size()) {
-            return usual;
+        double saving = 1 - shorter.mean() / original.mean();
+        if (saving < MIN_SAVING || shorter.all().size() < original.all().size()) {
+            return original;
         }
-        say.accept(String.format(
+        log.accept(String.format(
                 Locale.ROOT,
                 "Prompt: the default system prompt is made empty, which saves %.0f %% of the tokens",
                 100 * saving));
-        draft = without;
+        draft = emptySystemDraft;
         return shorter;
     }
 
@@ -375,22 +375,22 @@ final class Planner implements FinetuneRule.Machine {
     private void chooseSampling(int promptTokens, Lengths prompts) throws IOException, InterruptedException {
         RunSpec.Training run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
                 .training();
-        int room = Math.max(1, run.model().spec().maxPositions() - promptTokens);
+        int availableTokens = Math.max(1, run.model().spec().maxPositions() - promptTokens);
         long weightBytes =
                 Float.BYTES * ParameterTable.of(run.model().spec().base()).elements();
         if (!local && weightBytes > MachineFacts.read().memoryBytes() / 2) {
-            int assumed = Math.min(room, ASSUMED_NEW_TOKENS);
-            say.accept("Sample: up to " + assumed + " tokens, because the model is too large to try on this machine");
+            int assumed = Math.min(availableTokens, ASSUMED_NEW_TOKENS);
+            log.accept("Sample: up to " + assumed + " tokens, because the model is too large to try on this machine");
             draft = draft.with("grpo.temperature", 1.0).with("grpo.new_tokens", assumed);
             return;
         }
         ModelDevice device = local
-                ? DeviceChoice.forAnswers(run)
+                ? DeviceChoice.forInference(run)
                 : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
         HeldOutAnswers before = FinetuneCommand.answersBefore(command, folder, run, device, request.seconds());
         double temperature = FinetuneRule.temperature(before.confidence());
         if (temperature > 1) {
-            say.accept(String.format(
+            log.accept(String.format(
                     Locale.ROOT,
                     "Sample: at temperature %.0f, because the model hardly varies its answers and GRPO learns from differences",
                     temperature));
@@ -399,12 +399,12 @@ final class Planner implements FinetuneRule.Machine {
         IntSummaryStatistics tokens = before.answers().stream()
                 .mapToInt(HeldOutAnswers.Answer::tokens)
                 .summaryStatistics();
-        draft = draft.with("grpo.new_tokens", Math.min(room, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
-        probed = Stream.concat(
-                        probed.stream(),
+        draft = draft.with("grpo.new_tokens", Math.min(availableTokens, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
+        probeOverrides = Stream.concat(
+                        probeOverrides.stream(),
                         Stream.of(
                                 "grpo.prompt_tokens=" + Math.min(promptTokens, Math.round(prompts.mean())),
-                                "grpo.new_tokens=" + Math.min(room, 1 + Math.round(tokens.getAverage()))))
+                                "grpo.new_tokens=" + Math.min(availableTokens, 1 + Math.round(tokens.getAverage()))))
                 .toList();
     }
 
@@ -414,8 +414,8 @@ final class Planner implements FinetuneRule.Machine {
             return;
         }
         Optional<String> refusal = gpuRefusal(model, TrainSpec.Precision.FP32);
-        if (refusal.isPresent() && !deviceAsked) {
-            say.accept("Device: the CPU, because attention on a GPU does not support this model's head size of "
+        if (refusal.isPresent() && !deviceRequested) {
+            log.accept("Device: the CPU, because attention on a GPU does not support this model's head size of "
                     + model.attention().headSize());
             hardware = hardware.withoutGpus();
         }
@@ -497,8 +497,8 @@ final class Planner implements FinetuneRule.Machine {
 
     @Override
     public double stepSeconds(FinetuneRule.Shape shape) {
-        return paces.computeIfAbsent(shape, unknown -> {
-            RunSpec.Training run = read(shaped(shape).withAll(probed)).training();
+        return stepSecondsCache.computeIfAbsent(shape, key -> {
+            RunSpec.Training run = read(shaped(shape).withAll(probeOverrides)).training();
             Workload workload = Workload.of(run);
             int workers = workers(run);
             if (hardware.hasGpus()) {
@@ -507,9 +507,9 @@ final class Planner implements FinetuneRule.Machine {
             if (local) {
                 return measured(run, workload, 1);
             }
-            if (!DeviceFacts.multipliesBfloat16(Placement.HOST)) {
+            if (!DeviceFacts.hasNativeBf16(Placement.HOST)) {
                 // this CPU would emulate the cluster's bf16
-                run = read(shaped(shape).withAll(probed).with("train.precision", "fp32"))
+                run = read(shaped(shape).withAll(probeOverrides).with("train.precision", "fp32"))
                         .training();
             }
             double leaves = run.train().leaves();
@@ -518,7 +518,7 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     private double measured(RunSpec.Training run, Workload workload, int workers) {
-        return (kind == RunKind.GRPO ? GRPO_OPTIMISM : OPTIMISM)
+        return (kind == RunKind.GRPO ? GRPO_PROBE_CORRECTION : PROBE_CORRECTION)
                 * new PaceProbe(run, workload).plan(Layout.local(workers), null).stepSeconds();
     }
 
@@ -537,8 +537,8 @@ final class Planner implements FinetuneRule.Machine {
         RunSpec.Training run = read(keys).training();
         if (hardware.hasGpus()) {
             // the user's settings may ask for what the card lacks
-            gpuRefusal(run.model().spec(), run.train().precision()).ifPresent(why -> {
-                throw new DeviceMissingException(why);
+            gpuRefusal(run.model().spec(), run.train().precision()).ifPresent(reason -> {
+                throw new DeviceMissingException(reason);
             });
         }
         return hardware.shortage(run, workers(run));

@@ -19,10 +19,10 @@ final class RecipeDraft {
 
     /** @param value YAML, or a number */
     RecipeDraft with(String key, Object value) {
-        Map<String, String> more = new LinkedHashMap<>(values);
-        more.keySet().removeIf(other -> other.startsWith(key + "."));
-        more.put(key, value.toString());
-        return new RecipeDraft(more);
+        Map<String, String> updated = new LinkedHashMap<>(values);
+        updated.keySet().removeIf(other -> other.startsWith(key + "."));
+        updated.put(key, value.toString());
+        return new RecipeDraft(updated);
     }
 
     RecipeDraft withDefault(String key, Object value) {

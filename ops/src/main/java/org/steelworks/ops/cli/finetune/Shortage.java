@@ -8,9 +8,9 @@ import org.steelworks.gpu.plan.GpuBudget;
  * Describes why a run does not fit into memory.
  *
  * @param sizes the required and available memory, as text
- * @param otherwise remedies other than a smaller workload; may be empty
+ * @param otherRemedies remedies other than a smaller workload; may be empty
  */
-record Shortage(String sizes, String otherwise) {
+record Shortage(String sizes, String otherRemedies) {
     /** Empty if the memory is enough. */
     static Optional<Shortage> onHost(long needed, long memory, String machine) {
         String sizes = String.format(

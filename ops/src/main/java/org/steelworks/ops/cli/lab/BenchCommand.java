@@ -200,11 +200,11 @@ public final class BenchCommand implements Runnable {
                     int steps)
             throws IOException {
         if (device.equals("cpu")) {
-            GpuSetup.here().cpuNotice("add --device cuda").ifPresent(pairing::progress);
+            GpuSetup.detect().cpuNotice("add --device cuda").ifPresent(pairing::progress);
         }
-        int each = workers > 1 ? 1 : threads;
+        int threadsPerWorker = workers > 1 ? 1 : threads;
         TrainBench bench = new TrainBench(
-                BenchPairs.home().resolve("steel"), shape.model(), precision, device, workers, each, steps);
+                BenchPairs.home().resolve("steel"), shape.model(), precision, device, workers, threadsPerWorker, steps);
         List<Baseline> baselines = new ArrayList<>();
         against.forEach(name -> baselines.add(Baseline.of(name)));
         TorchBaseline torch = pairing.torch();
@@ -300,7 +300,7 @@ public final class BenchCommand implements Runnable {
 
     /** The options for a Qwen2-architecture model, which every baseline supports. */
     static final class Known {
-        private static final int HEAD = 64;
+        private static final int HEAD_SIZE = 64;
         private static final int POSITIONS = 1024;
 
         @Mixin
@@ -316,7 +316,7 @@ public final class BenchCommand implements Runnable {
             return new BenchModel(
                             size.hidden,
                             size.layers,
-                            size.hidden / HEAD,
+                            size.hidden / HEAD_SIZE,
                             3 * size.hidden,
                             1,
                             1,
@@ -344,7 +344,7 @@ public final class BenchCommand implements Runnable {
                             description = "Number of synthetic questions per run (default: ${DEFAULT-VALUE}).")
                     int questions)
             throws IOException {
-        TorchBaseline programs = pairing.programs();
+        TorchBaseline programs = pairing.modelBaseline();
         return pairing.measure(
                 programs,
                 new EvalBench(model.spec(), questions, model.threads, programs, pairing.pairs(), pairing::progress)
@@ -363,7 +363,7 @@ public final class BenchCommand implements Runnable {
                         + " by the time for the first."
             })
     int serve(@Mixin BenchPairs pairing, @Mixin Known model, @Mixin NewTokens newTokens) throws IOException {
-        TorchBaseline programs = pairing.programs();
+        TorchBaseline programs = pairing.modelBaseline();
         return pairing.measure(
                 programs,
                 new ServeBench(
@@ -416,13 +416,13 @@ public final class BenchCommand implements Runnable {
             throw new CommandFailure(CommandFailure.USAGE, "--lora takes a positive rank, and needs --model");
         }
         if (pretrained != null) {
-            ParseResult given = spec.commandLine().getParseResult().subcommand();
-            if (Stream.of("--hidden", "--layers", "--vocab").anyMatch(given::hasMatchedOption)) {
+            ParseResult parsed = spec.commandLine().getParseResult().subcommand();
+            if (Stream.of("--hidden", "--layers", "--vocab").anyMatch(parsed::hasMatchedOption)) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,
                         "--hidden, --layers and --vocab shape a random model: leave them out with --model");
             }
-            int threads = given.hasMatchedOption("--threads")
+            int threads = parsed.hasMatchedOption("--threads")
                     ? model.threads
                     : Runtime.getRuntime().availableProcessors();
             TorchBaseline transformers = pairing.transformers();
@@ -438,7 +438,7 @@ public final class BenchCommand implements Runnable {
                                     pairing.pairs(1),
                                     pairing::progress)::run);
         }
-        TorchBaseline programs = pairing.programs();
+        TorchBaseline programs = pairing.modelBaseline();
         return pairing.measure(
                 programs,
                 new TuningBench(steel, model.spec(), model.threads, steps, programs, pairing.pairs(), pairing::progress)
@@ -461,7 +461,7 @@ public final class BenchCommand implements Runnable {
                     int completions,
             @Mixin NewTokens newTokens)
             throws IOException {
-        TorchBaseline programs = pairing.programs();
+        TorchBaseline programs = pairing.modelBaseline();
         Path steel = BenchPairs.home().resolve("steel");
         return pairing.measure(
                 programs,

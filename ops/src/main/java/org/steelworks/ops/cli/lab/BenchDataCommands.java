@@ -31,7 +31,7 @@ final class BenchDataCommands {
         private int megabytes = 20;
 
         private BenchCorpus corpus(Path folder) throws IOException {
-            return in == null ? BenchCorpus.make(folder, megabytes) : BenchCorpus.of(in.toAbsolutePath());
+            return in == null ? BenchCorpus.generate(folder, megabytes) : BenchCorpus.of(in.toAbsolutePath());
         }
     }
 
@@ -57,13 +57,13 @@ final class BenchDataCommands {
         @Override
         public Integer call() throws IOException {
             Path bundled = BenchPairs.home().resolve("data-actors/src/main/resources/recipes/" + recipe + ".yaml");
-            boolean named = Files.exists(bundled);
-            Path file = named ? bundled : Path.of(recipe).toAbsolutePath();
+            boolean isBundled = Files.exists(bundled);
+            Path file = isBundled ? bundled : Path.of(recipe).toAbsolutePath();
             DataComparison.Tools tools = pairing.dataTools();
             return pairing.measure(null, folder -> DataComparison.prepare(
                             tools,
                             corpus.corpus(folder),
-                            named ? recipe : file.toString(),
+                            isBundled ? recipe : file.toString(),
                             file,
                             pairing.pairs(),
                             pairing::progress)

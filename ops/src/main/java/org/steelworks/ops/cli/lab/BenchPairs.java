@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
  * details to its report.
  */
 final class BenchPairs {
-    private static final int PAIRS = 5;
+    private static final int DEFAULT_PAIRS = 5;
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
@@ -57,7 +57,7 @@ final class BenchPairs {
     }
 
     int pairs() {
-        return pairs(PAIRS);
+        return pairs(DEFAULT_PAIRS);
     }
 
     int pairs(int byDefault) {
@@ -70,7 +70,7 @@ final class BenchPairs {
     }
 
     /** Returns the baseline for tools that load an exported model, or null without {@code --baseline}. */
-    TorchBaseline programs() {
+    TorchBaseline modelBaseline() {
         return baseline ? new TorchBaseline(python, script("model_baseline.py")) : null;
     }
 
@@ -81,10 +81,10 @@ final class BenchPairs {
     TorchBaseline transformers() throws IOException {
         Path file = script("model_baseline.py");
         if (baseline || Files.isReadable(file)) {
-            TorchBaseline programs = new TorchBaseline(python, file);
+            TorchBaseline modelBaseline = new TorchBaseline(python, file);
             try (TemporaryFolder folder = TemporaryFolder.create()) {
-                if (programs.hasTransformers(folder.path())) {
-                    return programs;
+                if (modelBaseline.hasTransformers(folder.path())) {
+                    return modelBaseline;
                 }
             }
         }

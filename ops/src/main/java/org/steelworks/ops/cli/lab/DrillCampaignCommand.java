@@ -53,8 +53,8 @@ import picocli.CommandLine.Spec;
                     + " The same seed gives the same faults."
         })
 final class DrillCampaignCommand implements Callable<Integer> {
-    private static final int PATIENCE_S = 180;
-    private static final int STARTED_WITHIN_S = 180;
+    private static final int RECOVERY_TIMEOUT_S = 180;
+    private static final int STARTUP_TIMEOUT_S = 180;
 
     @Spec
     private CommandSpec spec;
@@ -117,7 +117,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         List<Fault> plan = FaultPlan.of(seed, between.seconds(), time.seconds(), machines);
         Files.createDirectories(dir);
-        Disturbed run = inLab(plan, err);
+        Disturbed run = runInLab(plan, err);
         err.println("Training the same " + run.steps() + " steps without faults");
         err.flush();
         CampaignReport report = report(run);
@@ -132,12 +132,12 @@ final class DrillCampaignCommand implements Callable<Integer> {
     private record Disturbed(Path dir, Path recipe, long steps, Outcome outcome) {}
 
     /** Runs the campaign, then shuts the lab down to free the CPUs for the reference run. */
-    private Disturbed inLab(List<Fault> plan, PrintWriter err) throws IOException, InterruptedException {
+    private Disturbed runInLab(List<Fault> plan, PrintWriter err) throws IOException, InterruptedException {
         try (LabCluster lab = new LabCluster(dir.resolve("lab"), LabCommand.launcher(), 1)) {
             for (int i = 0; i < machines; i++) {
                 lab.add();
             }
-            await("the first machine answers", lab::serves);
+            await("the first machine answers", lab::isServing);
             int port = freePort();
             lab.serve(port);
             ApiClient client = new ApiClient(URI.create("http://127.0.0.1:" + port), UserToken.find(lab.token()), null);
@@ -151,33 +151,33 @@ final class DrillCampaignCommand implements Callable<Integer> {
             });
             int workers = Math.min(machines, DrillRun.WORKERS);
             await(workers + " workers train", () -> {
-                steps.look(campaign.now());
+                steps.poll(campaign.now());
                 return !steps.steps().isEmpty()
                         && steps.steps().get(steps.steps().size() - 1).workers() == workers;
             });
             err.println("Timing fault-free steps with 1 to " + workers + " workers, after a warm-up of " + warmUp);
             err.flush();
             campaign.watch(campaign.now() + warmUp.seconds());
-            double warm = campaign.now();
-            campaign.calibrate(workers, PATIENCE_S);
-            Outcome outcome = suffer(lab, campaign, plan, steps, warm);
+            double warmUpEnd = campaign.now();
+            campaign.calibrate(workers, RECOVERY_TIMEOUT_S);
+            Outcome outcome = injectFaults(lab, campaign, plan, steps, warmUpEnd);
             stop(client, job);
-            steps.look(campaign.now());
+            steps.poll(campaign.now());
             return new Disturbed(run, recipe, steps.last(), outcome);
         }
     }
 
     private record Outcome(List<Observed> faults, TimeBudget time, Map<ProcessorUse, Double> processor) {}
 
-    /** @param warm the campaign time at which the warm-up ended, in seconds */
-    private Outcome suffer(LabCluster lab, Campaign campaign, List<Fault> plan, StepClock steps, double warm)
+    /** @param warmUpEnd the campaign time at which the warm-up ended, in seconds */
+    private Outcome injectFaults(LabCluster lab, Campaign campaign, List<Fault> plan, StepClock steps, double warmUpEnd)
             throws IOException, InterruptedException {
         try (ProcessorProfile profile = new ProcessorProfile(lab::processes)) {
             double from = campaign.now();
-            List<Observed> faults = campaign.run(plan, PATIENCE_S);
+            List<Observed> faults = campaign.run(plan, RECOVERY_TIMEOUT_S);
             campaign.watch(from + time.seconds());
             return new Outcome(
-                    faults, TimeBudget.of(steps.steps(), warm, from, campaign.now(), faults), profile.seconds());
+                    faults, TimeBudget.of(steps.steps(), warmUpEnd, from, campaign.now(), faults), profile.seconds());
         }
     }
 
@@ -192,21 +192,21 @@ final class DrillCampaignCommand implements Callable<Integer> {
         boolean holds() throws IOException;
     }
 
-    private static void await(String what, Condition condition) throws IOException, InterruptedException {
-        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(STARTED_WITHIN_S);
-        String last = "";
+    private static void await(String description, Condition condition) throws IOException, InterruptedException {
+        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(STARTUP_TIMEOUT_S);
+        String lastError = "";
         while (true) {
             try {
                 if (condition.holds()) {
                     return;
                 }
             } catch (CommandFailure notYet) {
-                last = notYet.getMessage() + "; ";
+                lastError = notYet.getMessage() + "; ";
             }
             if (System.nanoTime() > endNs) {
                 throw new CommandFailure(
                         CommandFailure.FAILED,
-                        "not within " + STARTED_WITHIN_S + " s: " + what + "; " + last
+                        "not within " + STARTUP_TIMEOUT_S + " s: " + description + "; " + lastError
                                 + "see the logs in the lab's folder");
             }
             TimeUnit.MILLISECONDS.sleep(100);
@@ -227,7 +227,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         try {
             client.change(job, "scale", JsonNodeFactory.instance.objectNode().put("workers", workers));
             return true;
-        } catch (CommandFailure away) {
+        } catch (CommandFailure unreachable) {
             return false;
         }
     }
@@ -243,30 +243,30 @@ final class DrillCampaignCommand implements Callable<Integer> {
     }
 
     /** Trains a fault-free single-worker run of the same length, and builds the report that compares the two. */
-    private CampaignReport report(Disturbed disturbed) throws IOException {
-        Path run = disturbed.dir();
-        long last = disturbed.steps();
-        Outcome outcome = disturbed.outcome();
-        Path calm = dir.resolve("calm");
+    private CampaignReport report(Disturbed faultedRun) throws IOException {
+        Path run = faultedRun.dir();
+        long lastStep = faultedRun.steps();
+        Outcome outcome = faultedRun.outcome();
+        Path referenceDir = dir.resolve("calm");
         List<String> command = new ArrayList<>(LabCommand.launcher());
-        command.addAll(List.of("train", disturbed.recipe().toString(), "--dir", calm.toString(), "--workers", "1"));
-        command.addAll(List.of("--set", "train.steps=" + last));
+        command.addAll(List.of("train", faultedRun.recipe().toString(), "--dir", referenceDir.toString(), "--workers", "1"));
+        command.addAll(List.of("--set", "train.steps=" + lastStep));
         ChildProcess train = ChildProcess.start(new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(dir.resolve("calm.log").toFile()));
         if (train.waitFor() != 0) {
             throw new CommandFailure(CommandFailure.FAILED, "the reference run failed: see " + dir.resolve("calm.log"));
         }
-        boolean sameLedger = Files.mismatch(run.resolve("ledger.jsonl"), calm.resolve("ledger.jsonl")) == -1;
+        boolean sameLedger = Files.mismatch(run.resolve("ledger.jsonl"), referenceDir.resolve("ledger.jsonl")) == -1;
         return new CampaignReport(
                 seed,
                 between.seconds(),
-                last,
+                lastStep,
                 outcome.faults(),
                 outcome.time(),
                 outcome.processor(),
-                hash(run, last),
-                hash(calm, last),
+                hash(run, lastStep),
+                hash(referenceDir, lastStep),
                 sameLedger);
     }
 

@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
             "  steel drill campaign --for 10m      # many random faults, in a new lab"
         })
 public final class DrillCommand implements Runnable {
-    private static final String HERE = "A worker such as node-1/w0, or a node. It must run on this machine.";
+    private static final String TARGET_HELP = "A worker such as node-1/w0, or a node. It must run on this machine.";
 
     /** The option for a fault's duration. */
     static final class Lasting {
@@ -71,10 +71,10 @@ public final class DrillCommand implements Runnable {
                 description = "Folder of the lab (default: ${DEFAULT-VALUE}).")
         private Path lab;
 
-        private Damage harm(String request, int number) throws IOException {
+        private Damage inject(String request, int number) throws IOException {
             return Damage.of(
-                    () -> LabControl.ask(lab, request),
-                    () -> LabControl.ask(lab, "heal " + number),
+                    () -> LabControl.send(lab, request),
+                    () -> LabControl.send(lab, "heal " + number),
                     "type steel lab heal " + number);
         }
     }
@@ -88,7 +88,7 @@ public final class DrillCommand implements Runnable {
                 spec.commandLine(), "Missing command: kill, hang, cut, slow, fill, corrupt or campaign");
     }
 
-    private void say(String line) {
+    private void printLine(String line) {
         PrintWriter out = spec.commandLine().getOut();
         out.println(line);
         out.flush();
@@ -98,7 +98,7 @@ public final class DrillCommand implements Runnable {
     int kill(
             @Mixin ClusterOptions cluster,
             @Mixin Confirmed confirmed,
-            @Parameters(paramLabel = "NAME", description = HERE) String name)
+            @Parameters(paramLabel = "NAME", description = TARGET_HELP) String name)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
         DrillTarget target = DrillTarget.find(client.status(), name);
@@ -122,7 +122,7 @@ public final class DrillCommand implements Runnable {
             @Mixin ClusterOptions cluster,
             @Mixin Confirmed confirmed,
             @Mixin Lasting lasting,
-            @Parameters(paramLabel = "NAME", description = HERE) String name)
+            @Parameters(paramLabel = "NAME", description = TARGET_HELP) String name)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
         DrillTarget target = DrillTarget.find(client.status(), name);
@@ -144,7 +144,7 @@ public final class DrillCommand implements Runnable {
         int machine = target.machine();
         confirmed.require(link.machine, "This takes " + link.machine + " off the network for " + lasting.time);
         DrillWatch watch = watch(client, target, FaultKind.CUT_MACHINE);
-        return watch.follow(link.harm("cut " + machine, machine), lasting.time);
+        return watch.follow(link.inject("cut " + machine, machine), lasting.time);
     }
 
     @Command(
@@ -164,7 +164,7 @@ public final class DrillCommand implements Runnable {
         int machine = target.machine();
         confirmed.require(link.machine, "This limits " + link.machine + " to " + rate + " for " + lasting.time);
         DrillWatch watch = watch(client, target, FaultKind.SLOW_MACHINE);
-        return watch.follow(link.harm("slow " + machine + " " + rate, machine), lasting.time);
+        return watch.follow(link.inject("slow " + machine + " " + rate, machine), lasting.time);
     }
 
     /**
@@ -172,7 +172,7 @@ public final class DrillCommand implements Runnable {
      */
     private DrillWatch watch(ApiClient client, DrillTarget target, FaultKind kind) {
         boolean control = target.control() && kind != FaultKind.SLOW_MACHINE;
-        return new DrillWatch(client, target.jobs(), control ? FaultKind.KILL_CONTROL : kind, this::say);
+        return new DrillWatch(client, target.jobs(), control ? FaultKind.KILL_CONTROL : kind, this::printLine);
     }
 
     @Command(
@@ -199,19 +199,19 @@ public final class DrillCommand implements Runnable {
         long before = lines(run);
         try (Damage full = Damage.of(
                 () -> Files.move(folder, aside),
-                () -> putBack(folder, aside),
+                () -> restore(folder, aside),
                 "move " + aside + " back to " + folder)) {
             Files.writeString(folder, "steel drill fill put this here, and takes it away again\n");
             TimeUnit.MILLISECONDS.sleep(time.millis());
         }
-        long made = lines(run) - before;
-        say("promised: training continues, the job reports what it is waiting for, and the last good"
+        long newSteps = lines(run) - before;
+        printLine("promised: training continues, the job reports what it is waiting for, and the last good"
                 + " checkpoint is kept");
-        say("observed: " + made + " steps meanwhile; steel checkpoint verify " + run + " checks the checkpoints");
-        return made > 0 ? 0 : CommandFailure.FAILED;
+        printLine("observed: " + newSteps + " steps meanwhile; steel checkpoint verify " + run + " checks the checkpoints");
+        return newSteps > 0 ? 0 : CommandFailure.FAILED;
     }
 
-    private static void putBack(Path folder, Path aside) throws IOException {
+    private static void restore(Path folder, Path aside) throws IOException {
         Files.deleteIfExists(folder);
         Files.move(aside, folder);
     }
@@ -245,27 +245,27 @@ public final class DrillCommand implements Runnable {
         }
         confirmed.require(checkpoint.toString(), "This flips a bit of " + checkpoint + " for a moment");
         Path file = files.get(files.size() / 2);
-        long at = Files.size(file) / 2;
-        int verified;
+        long offset = Files.size(file) / 2;
+        int verifyExitCode;
         try (Damage flipped = Damage.of(
-                () -> flip(file, at), () -> flip(file, at), "flip bit 0 of byte " + at + " of " + file + " back")) {
-            verified = new CommandLine(new CheckpointCommand())
+                () -> flip(file, offset), () -> flip(file, offset), "flip bit 0 of byte " + offset + " of " + file + " back")) {
+            verifyExitCode = new CommandLine(new CheckpointCommand())
                     .setOut(spec.commandLine().getErr())
                     .setErr(spec.commandLine().getErr())
                     .setExecutionExceptionHandler((failure, line, parsed) -> CommandFailure.FAILED)
                     .execute("verify", checkpoint.toString());
         }
-        say("promised: a damaged checkpoint is never loaded; the previous one is used instead");
-        say("observed: bit 0 of byte " + at + " of " + file.getFileName() + " was "
-                + (verified == 0 ? "NOT found" : "found") + "; the bit is restored");
-        return verified == 0 ? CommandFailure.FAILED : 0;
+        printLine("promised: a damaged checkpoint is never loaded; the previous one is used instead");
+        printLine("observed: bit 0 of byte " + offset + " of " + file.getFileName() + " was "
+                + (verifyExitCode == 0 ? "NOT found" : "found") + "; the bit is restored");
+        return verifyExitCode == 0 ? CommandFailure.FAILED : 0;
     }
 
-    private static void flip(Path file, long at) throws IOException {
+    private static void flip(Path file, long offset) throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-            bytes.seek(at);
+            bytes.seek(offset);
             int value = bytes.read();
-            bytes.seek(at);
+            bytes.seek(offset);
             bytes.write(value ^ 1);
             bytes.getFD().sync();
         }

@@ -16,17 +16,17 @@ import org.steelworks.ops.node.process.WorkerProcesses;
 record DrillTarget(String name, List<JsonNode> workers, boolean control) {
     /** @throws CommandFailure if there is no such worker, and no such node with workers */
     static DrillTarget find(JsonNode status, String name) {
-        List<JsonNode> workers = new ArrayList<>(with(status.path("workers"), "id", name));
-        workers.addAll(with(status.path("workers"), "node", name));
+        List<JsonNode> workers = new ArrayList<>(filterBy(status.path("workers"), "id", name));
+        workers.addAll(filterBy(status.path("workers"), "node", name));
         if (workers.isEmpty()) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND,
                     "there is no worker '" + name + "', and no such node with workers; steel status lists them");
         }
         boolean control = false;
-        for (JsonNode node : with(status.path("nodes"), "name", name)) {
+        for (JsonNode node : filterBy(status.path("nodes"), "name", name)) {
             for (JsonNode member :
-                    with(status.path("members"), "address", node.path("address").asText())) {
+                    filterBy(status.path("members"), "address", node.path("address").asText())) {
                 for (JsonNode role : member.path("roles")) {
                     control |= role.asText().equals("control");
                 }
@@ -35,11 +35,11 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
         return new DrillTarget(name, workers, control);
     }
 
-    private static List<JsonNode> with(JsonNode list, String field, String value) {
+    private static List<JsonNode> filterBy(JsonNode list, String field, String value) {
         List<JsonNode> found = new ArrayList<>();
-        for (JsonNode one : list) {
-            if (one.path(field).asText().equals(value)) {
-                found.add(one);
+        for (JsonNode entry : list) {
+            if (entry.path(field).asText().equals(value)) {
+                found.add(entry);
             }
         }
         return found;
@@ -69,7 +69,7 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
             // check the process's identity, because identical machines assign the same process ids
             ProcessHandle.of(worker.path("pid").asLong(-1))
                     .filter(process ->
-                            WorkerProcesses.is(process, worker.path("id").asText()))
+                            WorkerProcesses.isWorkerWithId(process, worker.path("id").asText()))
                     .ifPresent(found::add);
         }
         if (found.isEmpty()) {

@@ -21,10 +21,10 @@ import org.steelworks.ops.lab.drill.FaultKind;
  * thread.
  */
 final class DrillWatch {
-    private static final long PATIENCE_MS = 180_000;
-    private static final long LOOK_MS = 20;
+    private static final long TIMEOUT_MS = 180_000;
+    private static final long POLL_INTERVAL_MS = 20;
     /** The time within which steps decided before the fault appear in the API. */
-    private static final long REPORTED_MS = 1_500;
+    private static final long REPORT_DELAY_MS = 1_500;
 
     private final ApiClient client;
     private final FaultKind kind;
@@ -33,15 +33,15 @@ final class DrillWatch {
     private final Map<String, Long> waiting = new LinkedHashMap<>();
 
     private final Map<String, Long> stepBefore = new HashMap<>();
-    private final long beganNs;
-    private boolean kept = true;
+    private final long startNs;
+    private boolean withinDeadline = true;
 
     DrillWatch(ApiClient client, List<String> jobs, FaultKind kind, Consumer<String> out) {
         this.client = client;
         this.kind = kind;
         this.out = out;
         jobs.forEach(job -> waiting.put(job, client.job(job).path("generation").asLong()));
-        this.beganNs = System.nanoTime();
+        this.startNs = System.nanoTime();
     }
 
     /**
@@ -49,7 +49,7 @@ final class DrillWatch {
      */
     int follow(Damage damage, TimeSpan time) throws IOException, InterruptedException {
         // undo the fault on another thread, because polling a paused node blocks
-        CompletableFuture<IOException> mended = CompletableFuture.supplyAsync(
+        CompletableFuture<IOException> repair = CompletableFuture.supplyAsync(
                 () -> {
                     try {
                         damage.close();
@@ -61,7 +61,7 @@ final class DrillWatch {
                 CompletableFuture.delayedExecutor(time.millis(), TimeUnit.MILLISECONDS));
         try (damage) {
             int exitCode = follow();
-            IOException failure = mended.join();
+            IOException failure = repair.join();
             if (failure != null) {
                 throw failure;
             }
@@ -76,48 +76,48 @@ final class DrillWatch {
             return 0;
         }
         out.accept(String.format(Locale.ROOT, "promised: %s, within %.0f s", kind.promise(), kind.promisedSeconds()));
-        while (!waiting.isEmpty() && elapsedMs() < PATIENCE_MS) {
-            waiting.keySet().removeIf(this::wentOn);
-            TimeUnit.MILLISECONDS.sleep(LOOK_MS);
+        while (!waiting.isEmpty() && elapsedMs() < TIMEOUT_MS) {
+            waiting.keySet().removeIf(this::hasRecovered);
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
         }
         for (String job : waiting.keySet()) {
-            out.accept("observed: no step within " + PATIENCE_MS / 1000 + " s; steel job " + job + " says why");
+            out.accept("observed: no step within " + TIMEOUT_MS / 1000 + " s; steel job " + job + " says why");
         }
-        return kept && waiting.isEmpty() ? 0 : CommandFailure.FAILED;
+        return withinDeadline && waiting.isEmpty() ? 0 : CommandFailure.FAILED;
     }
 
-    private boolean wentOn(String job) {
-        JsonNode now;
+    private boolean hasRecovered(String job) {
+        JsonNode status;
         try {
-            now = client.job(job);
+            status = client.job(job);
         } catch (CommandFailure failure) {
             if (failure.exitCode() == CommandFailure.UNREACHABLE) {
                 return false;
             }
             throw failure;
         }
-        long step = now.path("step").asLong();
+        long step = status.path("step").asLong();
         long elapsedMs = elapsedMs();
-        if (elapsedMs < REPORTED_MS || !stepBefore.containsKey(job)) {
+        if (elapsedMs < REPORT_DELAY_MS || !stepBefore.containsKey(job)) {
             stepBefore.put(job, step);
         }
         // a step is reported once the next one is decided, so the first new one may predate the fault
-        boolean sameMembers = step > stepBefore.get(job) + 1;
-        if (now.path("step_generation").asLong(now.path("generation").asLong()) <= waiting.get(job) && !sameMembers) {
+        boolean progressed = step > stepBefore.get(job) + 1;
+        if (status.path("step_generation").asLong(status.path("generation").asLong()) <= waiting.get(job) && !progressed) {
             return false;
         }
-        kept &= elapsedMs <= 1000 * kind.promisedSeconds();
+        withinDeadline &= elapsedMs <= 1000 * kind.promisedSeconds();
         out.accept(String.format(
                 Locale.ROOT,
                 "observed: step %d of job %s after %.2f s, with %d workers",
                 step,
                 job,
                 elapsedMs / 1e3,
-                now.path("workers").asInt()));
+                status.path("workers").asInt()));
         return true;
     }
 
     private long elapsedMs() {
-        return (System.nanoTime() - beganNs) / 1_000_000;
+        return (System.nanoTime() - startNs) / 1_000_000;
     }
 }

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
             "The machines are network namespaces on an isolated bridge."
         })
 public final class LabCommand implements Runnable {
-    private static final int STARTED_WITHIN_S = 120;
+    private static final int STARTUP_TIMEOUT_S = 120;
 
     @Spec
     private CommandSpec spec;
@@ -85,7 +85,7 @@ public final class LabCommand implements Runnable {
             throw new CommandFailure(
                     CommandFailure.FAILED, dir + " already exists: delete it, or name another folder with --dir");
         }
-        CompletableFuture<Integer> end = EndSignals.first();
+        CompletableFuture<Integer> shutdown = EndSignals.first();
         PrintWriter out = spec.commandLine().getOut();
         try (LabCluster cluster = new LabCluster(dir, launcher(), workers);
                 LabControl control = LabControl.serve(dir, cluster)) {
@@ -93,19 +93,19 @@ public final class LabCommand implements Runnable {
                 cluster.add();
             }
             cluster.serve(port);
-            awaitAnswer(cluster, end);
-            if (end.isDone()) {
-                return end.get();
+            awaitStartup(cluster, shutdown);
+            if (shutdown.isDone()) {
+                return shutdown.get();
             }
-            String told = UserToken.save(cluster.token());
+            String notice = UserToken.save(cluster.token());
             out.println("Cluster http://127.0.0.1:" + port);
             out.println("Token   " + cluster.token());
             out.flush();
             Invocation.of(spec)
-                    .note((told == null ? "" : told + "\n") + machines
+                    .note((notice == null ? "" : notice + "\n") + machines
                             + " machines are starting; steel status shows them. Ctrl-C stops them and keeps " + dir
                             + ".");
-            return end.get();
+            return shutdown.get();
         }
     }
 
@@ -113,20 +113,20 @@ public final class LabCommand implements Runnable {
         return List.of(BenchPairs.home().normalize().resolve("steel").toString());
     }
 
-    private static void awaitAnswer(LabCluster cluster, CompletableFuture<Integer> end)
+    private static void awaitStartup(LabCluster cluster, CompletableFuture<Integer> shutdown)
             throws IOException, InterruptedException, ExecutionException {
-        for (int i = 0; i < STARTED_WITHIN_S && !cluster.serves(); i++) {
+        for (int i = 0; i < STARTUP_TIMEOUT_S && !cluster.isServing(); i++) {
             try {
-                end.get(1, TimeUnit.SECONDS);
+                shutdown.get(1, TimeUnit.SECONDS);
                 return;
             } catch (TimeoutException e) {
                 // no shutdown signal yet; keep waiting
             }
         }
-        if (!cluster.serves()) {
+        if (!cluster.isServing()) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    "the first machine did not start within " + STARTED_WITHIN_S + " s; see " + cluster.log(1));
+                    "the first machine did not start within " + STARTUP_TIMEOUT_S + " s; see " + cluster.log(1));
         }
     }
 
@@ -136,8 +136,8 @@ public final class LabCommand implements Runnable {
             @Option(names = "--wipe", description = "Also erase its disk.") boolean wipe,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
-        int exitCode = ask(dir, "kill " + machine);
-        return wipe ? ask(dir, "wipe " + machine) : exitCode;
+        int exitCode = sendRequest(dir, "kill " + machine);
+        return wipe ? sendRequest(dir, "wipe " + machine) : exitCode;
     }
 
     @Command(name = "start", description = "Start a machine that was killed.", mixinStandardHelpOptions = true)
@@ -145,7 +145,7 @@ public final class LabCommand implements Runnable {
             @Parameters(paramLabel = "MACHINE") int machine,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
-        return ask(dir, "start " + machine);
+        return sendRequest(dir, "start " + machine);
     }
 
     @Command(name = "cut", description = "Disconnect a machine from the network.", mixinStandardHelpOptions = true)
@@ -158,7 +158,7 @@ public final class LabCommand implements Runnable {
                     boolean data,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
-        return ask(dir, (data ? "cut-data " : "cut ") + machine);
+        return sendRequest(dir, (data ? "cut-data " : "cut ") + machine);
     }
 
     @Command(name = "slow", description = "Limit a machine's network bandwidth.", mixinStandardHelpOptions = true)
@@ -167,7 +167,7 @@ public final class LabCommand implements Runnable {
             @Mixin RateOption limit,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
-        return ask(dir, "slow " + machine + " " + limit.rate());
+        return sendRequest(dir, "slow " + machine + " " + limit.rate());
     }
 
     @Command(name = "heal", description = "Reconnect a machine at full speed.", mixinStandardHelpOptions = true)
@@ -175,12 +175,12 @@ public final class LabCommand implements Runnable {
             @Parameters(paramLabel = "MACHINE") int machine,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
-        return ask(dir, "heal " + machine);
+        return sendRequest(dir, "heal " + machine);
     }
 
     @Command(name = "add", description = "Add a machine.", mixinStandardHelpOptions = true)
     int add(@Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir) throws IOException {
-        return ask(dir, "add 0");
+        return sendRequest(dir, "add 0");
     }
 
     /** Forwards connections from a Unix socket into the network of the lab machine that runs this command. */
@@ -191,12 +191,12 @@ public final class LabCommand implements Runnable {
         }
     }
 
-    private int ask(Path dir, String what) throws IOException {
-        String answer = LabControl.ask(dir, what);
+    private int sendRequest(Path dir, String request) throws IOException {
+        String answer = LabControl.send(dir, request);
         if (!answer.isEmpty()) {
-            PrintWriter said = spec.commandLine().getOut();
-            said.println(answer);
-            said.flush();
+            PrintWriter out = spec.commandLine().getOut();
+            out.println(answer);
+            out.flush();
         }
         return 0;
     }

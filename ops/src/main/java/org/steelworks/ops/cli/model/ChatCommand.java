@@ -42,7 +42,7 @@ public final class ChatCommand implements Callable<Integer> {
             /exit          end the chat
             """;
     /** The context length divided by this is reserved for the answer, unless {@code --max-new-tokens} is smaller. */
-    private static final int ROOM = 4;
+    private static final int ANSWER_RESERVE_DIVISOR = 4;
 
     @Spec
     private CommandSpec spec;
@@ -90,7 +90,7 @@ public final class ChatCommand implements Callable<Integer> {
             TextGenerator generator = new TextGenerator(loaded);
             TextGenerator.Settings settings =
                     new TextGenerator.Settings(maxNewTokens, sampling.of(model, base.folder()), generator.chatStops());
-            if (input.watched()) {
+            if (input.isInteractive()) {
                 err().println("/help lists commands, Ctrl-C stops an answer, Ctrl-D exits");
             }
             for (String line = input.next(); line != null && !line.strip().equals("/exit"); line = input.next()) {
@@ -101,7 +101,7 @@ public final class ChatCommand implements Callable<Integer> {
                     try {
                         answer(loaded, generator, settings, conversation);
                     } catch (RefusedConversation e) {
-                        conversation.takeBack();
+                        conversation.removeLast();
                         err().println("the model's chat template rejects this message: " + e.getMessage());
                     }
                 }
@@ -144,52 +144,52 @@ public final class ChatCommand implements Callable<Integer> {
     private void answer(
             LanguageModel loaded, TextGenerator generator, TextGenerator.Settings settings, Conversation conversation)
             throws IOException {
-        int longest = loaded.spec().maxPositions();
-        int most = longest - Math.min(maxNewTokens, longest / ROOM);
-        int forgotten = conversation.fit(messages -> generator.prompt(messages).length, most);
-        if (forgotten > 0) {
-            err().println("(the model's context length is " + longest + " tokens: the oldest " + forgotten
+        int contextLength = loaded.spec().maxPositions();
+        int maxPromptTokens = contextLength - Math.min(maxNewTokens, contextLength / ANSWER_RESERVE_DIVISOR);
+        int dropped = conversation.fit(messages -> generator.prompt(messages).length, maxPromptTokens);
+        if (dropped > 0) {
+            err().println("(the model's context length is " + contextLength + " tokens: the oldest " + dropped
                     + " messages are dropped)");
         }
         int length = generator.prompt(conversation.messages()).length;
-        if (length >= longest) {
-            conversation.takeBack();
+        if (length >= contextLength) {
+            conversation.removeLast();
             err().println("this message has " + length
-                    + " tokens with the chat template, but the model's context length is " + longest
+                    + " tokens with the chat template, but the model's context length is " + contextLength
                     + ": shorten the message");
             return;
         }
         PrintWriter out = spec.commandLine().getOut();
-        StringBuilder said = new StringBuilder();
+        StringBuilder reply = new StringBuilder();
         interrupted.set(false);
         String note = "";
         try {
-            TextGenerator.Written written = generator.answer(
+            TextGenerator.Written result = generator.answer(
                     conversation.messages(),
                     settings,
                     piece -> {
-                        said.append(piece);
+                        reply.append(piece);
                         out.print(piece);
                         out.flush();
                     },
                     interrupted::get);
-            note = note(written.end(), longest);
+            note = note(result.end(), contextLength);
         } catch (ComputeCancelled e) {
             note = "(interrupted)";
         }
         out.println();
         out.flush();
-        conversation.assistant(said.toString(), loaded.chat().opensReasoning(new ChatRequest(conversation.messages())));
+        conversation.assistant(reply.toString(), loaded.chat().opensReasoning(new ChatRequest(conversation.messages())));
         if (!note.isEmpty()) {
             err().println(note);
         }
     }
 
-    private String note(Completion.End end, int longest) {
+    private String note(Completion.End end, int contextLength) {
         return switch (end) {
             case LENGTH -> "(cut off after " + maxNewTokens + " tokens: --max-new-tokens allows more)";
             case MAX_POSITIONS ->
-                "(cut off: the model's context of " + longest + " tokens is full; /reset starts a new conversation)";
+                "(cut off: the model's context of " + contextLength + " tokens is full; /reset starts a new conversation)";
             case STOP_TOKEN, LISTENER -> "";
         };
     }

@@ -18,7 +18,7 @@ import org.steelworks.ops.cli.console.Streams;
  * on the next line.
  */
 abstract class ChatInput implements AutoCloseable {
-    private static final String MORE = "\\";
+    private static final String CONTINUATION = "\\";
 
     /** @param interrupted set when the user presses Ctrl-C to stop an answer */
     static ChatInput of(Streams streams, AtomicBoolean interrupted) throws IOException {
@@ -31,8 +31,8 @@ abstract class ChatInput implements AutoCloseable {
     final String next() throws IOException {
         StringBuilder message = new StringBuilder();
         String line = line("> ");
-        while (line != null && line.endsWith(MORE)) {
-            message.append(line, 0, line.length() - MORE.length()).append('\n');
+        while (line != null && line.endsWith(CONTINUATION)) {
+            message.append(line, 0, line.length() - CONTINUATION.length()).append('\n');
             line = line("… ");
         }
         return line == null && message.isEmpty()
@@ -44,7 +44,7 @@ abstract class ChatInput implements AutoCloseable {
     abstract String line(String prompt) throws IOException;
 
     /** Whether the input is an interactive terminal. */
-    abstract boolean watched();
+    abstract boolean isInteractive();
 
     @Override
     public abstract void close() throws IOException;
@@ -77,7 +77,7 @@ abstract class ChatInput implements AutoCloseable {
         }
 
         @Override
-        boolean watched() {
+        boolean isInteractive() {
             return true;
         }
 
@@ -100,7 +100,7 @@ abstract class ChatInput implements AutoCloseable {
         }
 
         @Override
-        boolean watched() {
+        boolean isInteractive() {
             return false;
         }
 

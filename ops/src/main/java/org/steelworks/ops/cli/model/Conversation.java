@@ -62,7 +62,7 @@ final class Conversation {
     }
 
     /** Removes the last message. */
-    void takeBack() {
+    void removeLast() {
         turns.remove(turns.size() - 1);
     }
 
@@ -76,19 +76,19 @@ final class Conversation {
     }
 
     /**
-     * Drops the oldest turns until the conversation has at most {@code most} tokens. Always keeps the last message.
+     * Drops the oldest turns until the conversation has at most {@code maxTokens} tokens. Always keeps the last message.
      *
      * @return the number of messages dropped
      */
-    int fit(Length length, int most) throws IOException {
-        int forgotten = 0;
-        while (turns.size() > 1 && length.of(messages()) > most) {
+    int fit(Length length, int maxTokens) throws IOException {
+        int dropped = 0;
+        while (turns.size() > 1 && length.of(messages()) > maxTokens) {
             do {
                 turns.remove(0);
-                forgotten++;
+                dropped++;
             } while (turns.size() > 1 && turns.get(0).role().equals(ASSISTANT));
         }
-        return forgotten;
+        return dropped;
     }
 
     /** Appends the conversation to a file as one JSON line, in the fine-tuning format. */

@@ -38,12 +38,12 @@ final class DeviceOptions {
     ModelDevice chosen(TrainSpec.Precision precision) {
         if (!announced && device.equals(TrainSpec.Device.CPU.key())) {
             announced = true;
-            GpuSetup.here().cpuNotice("add --device cuda").ifPresent(line -> Invocation.of(
+            GpuSetup.detect().cpuNotice("add --device cuda").ifPresent(line -> Invocation.of(
                             mixin.commandLine().getCommandSpec())
                     .note(line));
         }
         return Keyed.find(TrainSpec.Device.class, device)
-                .map(known -> new ModelDevice(Placement.of(known), threads, precision))
+                .map(kind -> new ModelDevice(Placement.of(kind), threads, precision))
                 .orElseThrow(
                         () -> new CommandFailure(CommandFailure.USAGE, "--device " + device + ": give cpu or cuda"));
     }

@@ -186,7 +186,7 @@ public final class EvalCommand implements Callable<Integer> {
 
     private void evaluateAll(ExampleReward scorer) throws IOException {
         List<EvalTask> chosen = tasks.stream().map(EvalTask::of).toList();
-        EvalSpec wanted = new EvalSpec(
+        EvalSpec evalSpec = new EvalSpec(
                 model,
                 tokenizer,
                 chosen,
@@ -199,10 +199,10 @@ public final class EvalCommand implements Callable<Integer> {
                 new PromptOptions(chat, letters, reasoned, partial, Style.of(style), split, scorer, thinking.chosen()),
                 base.folder());
         switch (checkpoints) {
-            case NEWEST -> evaluate(wanted, "");
+            case NEWEST -> evaluate(evalSpec, "");
             case "all" ->
                 new RunEvaluations(
-                                wanted,
+                                evalSpec,
                                 spec.commandLine().getErr(),
                                 (checkpoint, step) -> evaluate(checkpoint, "step " + step))
                         .follow();
@@ -213,8 +213,8 @@ public final class EvalCommand implements Callable<Integer> {
     }
 
     /** @param heading the line to print above the scores; empty for none */
-    private void evaluate(EvalSpec wanted, String heading) throws IOException {
-        ScoreReport report = score(spec, wanted);
+    private void evaluate(EvalSpec evalSpec, String heading) throws IOException {
+        ScoreReport report = score(spec, evalSpec);
         PrintWriter err = spec.commandLine().getErr();
         if (report.resumed() > 0) {
             err.println(report.resumed() + " samples were already done and are reused");
@@ -228,15 +228,15 @@ public final class EvalCommand implements Callable<Integer> {
         err.println("results: " + report.results());
     }
     /** Evaluates with a progress line, prints the notes and records the scores in the model's run. */
-    public static ScoreReport score(CommandSpec command, EvalSpec wanted) throws IOException {
+    public static ScoreReport score(CommandSpec command, EvalSpec evalSpec) throws IOException {
         ScoreReport report;
         try (ProgressLine progress = Invocation.of(command).progress("evaluating")) {
             report = EvalRun.run(
-                    wanted, (task, done, total) -> progress.show(done, total, done + "/" + total + " " + task));
+                    evalSpec, (task, done, total) -> progress.show(done, total, done + "/" + total + " " + task));
         }
         PrintWriter err = command.commandLine().getErr();
         report.notes().forEach(err::println);
-        RunScores.add(wanted, report, Clock.systemUTC()).ifPresent(err::println);
+        RunScores.add(evalSpec, report, Clock.systemUTC()).ifPresent(err::println);
         return report;
     }
 

@@ -61,14 +61,14 @@ final class EvalCompareCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ResultFiles one = ResultFiles.newest(first);
-        ResultFiles other = ResultFiles.newest(second);
-        if (one.equals(other)) {
+        ResultFiles firstFiles = ResultFiles.newest(first);
+        ResultFiles secondFiles = ResultFiles.newest(second);
+        if (firstFiles.equals(secondFiles)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "both are " + one.results() + "; name two evaluations, such as two results_TIME.json of a folder");
+                    "both are " + firstFiles.results() + "; name two evaluations, such as two results_TIME.json of a folder");
         }
-        Comparison comparison = Comparison.of(one, other);
+        Comparison comparison = Comparison.of(firstFiles, secondFiles);
         if (html != null) {
             Files.writeString(html, ComparisonFile.render(comparison));
         }
@@ -116,8 +116,8 @@ final class EvalCompareCommand implements Callable<Integer> {
                     counted ? tally.first() : "-",
                     counted ? tally.second() : "-",
                     counted ? tally.neither() : "-",
-                    counted ? String.format(Locale.ROOT, "%.4f", tally.chance()) : "-",
-                    asked(task)));
+                    counted ? String.format(Locale.ROOT, "%.4f", tally.pValue()) : "-",
+                    describePrompting(task)));
         }
         comparison.differences().forEach(difference -> out.println("differs: " + difference.text()));
         comparison.remarks().forEach(out::println);
@@ -130,16 +130,16 @@ final class EvalCompareCommand implements Callable<Integer> {
         return score == null ? "-" : String.format(Locale.ROOT, "%.4f", score);
     }
 
-    private static String asked(ComparedTask task) {
+    private static String describePrompting(ComparedTask task) {
         if (task.askedAlike()) {
             return "in the same way";
         }
-        List<String> unlike = new ArrayList<>(
+        List<String> differences = new ArrayList<>(
                 task.differences().stream().map(Difference::text).toList());
         if (task.otherPrompts() > 0) {
-            unlike.add(task.otherPrompts() + " different prompts");
+            differences.add(task.otherPrompts() + " different prompts");
         }
-        return "in another way: " + String.join(", ", unlike);
+        return "in another way: " + String.join(", ", differences);
     }
 
     private static ObjectNode json(Comparison comparison) {
@@ -154,7 +154,7 @@ final class EvalCompareCommand implements Callable<Integer> {
             row.put("metric", task.metric()).put("first", task.first()).put("second", task.second());
             row.put("questions", tally.questions()).put("both_right", tally.both());
             row.put("only_first_right", tally.first()).put("only_second_right", tally.second());
-            row.put("both_wrong", tally.neither()).put("p", tally.questions() > 0 ? (Double) tally.chance() : null);
+            row.put("both_wrong", tally.neither()).put("p", tally.questions() > 0 ? (Double) tally.pValue() : null);
             row.put("asked_alike", task.askedAlike()).put("other_prompts", task.otherPrompts());
             put(row.putArray("differences"), task.differences());
             task.remarks().stream().map(Reason::english).forEach(row.putArray("remarks")::add);

@@ -149,12 +149,12 @@ public final class ExportCommand implements Callable<Integer> {
     private ModelExport.Report exportFolder(Path target) throws IOException {
         try (ModelFolder model = ModelFolder.open(checkpoint, base.folder())) {
             model.notes().forEach(spec.commandLine().getErr()::println);
-            Path words = tokenizer(model);
+            Path tokenizerDir = tokenizer(model);
             String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
             ModelCard card = ExportDetails.card(title, licence(model), model, checkpoint, scoreFolders());
             ModelExport.Settings settings =
-                    new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, words, card);
-            ModelExport export = new ModelExport(settings, usage(model, words));
+                    new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
+            ModelExport export = new ModelExport(settings, usage(model, tokenizerDir));
             ModelExport.Report report = adapter
                     ? export.exportAdapter(adapterOf(model), target)
                     : export.export(model.spec(), model.source(), target);
@@ -162,7 +162,7 @@ public final class ExportCommand implements Callable<Integer> {
                     .getErr()
                     .println("wrote " + report.parameters() + " parameters in "
                             + report.files().size() + " files"
-                            + (words == null
+                            + (tokenizerDir == null
                                     ? "; it has no tokenizer, as no folder with "
                                             + String.join(" and ", ExportDetails.TOKENIZER_FILES)
                                             + " was found: give one with --tokenizer"
@@ -196,17 +196,17 @@ public final class ExportCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         try (ModelFolder model = ModelFolder.open(checkpoint, base.folder())) {
             model.notes().forEach(err::println);
-            Path words = tokenizer(model);
+            Path tokenizerDir = tokenizer(model);
             String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
-            return GgufFiles.export(title, licence(model), model, words, usage(model, words), type, target);
+            return GgufFiles.export(title, licence(model), model, tokenizerDir, usage(model, tokenizerDir), type, target);
         }
     }
 
     /** A fine-tuned model keeps its prompt, and a Hugging Face folder its generation settings. */
-    private static ModelUsage usage(ModelFolder model, Path words) throws IOException {
-        Optional<TrainedPrompt> trained = words == null ? Optional.empty() : TrainedPrompt.of(model, words);
+    private static ModelUsage usage(ModelFolder model, Path tokenizerDir) throws IOException {
+        Optional<TrainedPrompt> trained = tokenizerDir == null ? Optional.empty() : TrainedPrompt.of(model, tokenizerDir);
         if (trained.isPresent()) {
-            return trained.get().usage(words);
+            return trained.get().usage(tokenizerDir);
         }
         Optional<Path> folder = model.huggingFace().filter(ModelUsage::hasGeneration);
         return folder.isEmpty() ? ModelUsage.PRETRAINED : new ModelUsage(null, ModelUsage.generationOf(folder.get()));
@@ -226,13 +226,13 @@ public final class ExportCommand implements Callable<Integer> {
     }
 
     private List<Path> scoreFolders() {
-        Path beside = RunFolder.of(checkpoint).getParent();
-        return !scores.isEmpty() || beside == null ? scores : List.of(beside, Path.of(""));
+        Path runParent = RunFolder.of(checkpoint).getParent();
+        return !scores.isEmpty() || runParent == null ? scores : List.of(runParent, Path.of(""));
     }
 
     private Path tokenizer(ModelFolder model) throws IOException {
         if (tokenizer == null) {
-            return runsTokenizer(model);
+            return findRunTokenizer(model);
         }
         if (!Files.isDirectory(tokenizer)) {
             throw new NoSuchFileException(tokenizer + ": there is no such folder; give one with tokenizer.json");
@@ -245,31 +245,31 @@ public final class ExportCommand implements Callable<Integer> {
      * Returns the first tokenizer folder of the run that matches the model, or null if the run has none. Fails if none
      * matches.
      */
-    private Path runsTokenizer(ModelFolder model) throws IOException {
-        List<Path> places = new ArrayList<>();
+    private Path findRunTokenizer(ModelFolder model) throws IOException {
+        List<Path> candidates = new ArrayList<>();
         if (!Files.exists(checkpoint.resolve("config.json"))) {
-            places.addAll(RunTokenizer.places(RunFolder.of(checkpoint)));
+            candidates.addAll(RunTokenizer.candidateFolders(RunFolder.of(checkpoint)));
         }
-        model.tokenizer().ifPresent(places::add);
-        IOException misfit = null;
-        places.removeIf(place -> !ExportDetails.hasTokenizer(place));
-        for (Path place : places) {
+        model.tokenizer().ifPresent(candidates::add);
+        IOException mismatch = null;
+        candidates.removeIf(candidate -> !ExportDetails.hasTokenizer(candidate));
+        for (Path candidate : candidates) {
             try {
-                model.checkTokenizer(place);
-                return place;
+                model.checkTokenizer(candidate);
+                return candidate;
             } catch (IOException e) {
-                misfit = misfit == null ? e : misfit;
+                mismatch = mismatch == null ? e : mismatch;
             }
         }
-        if (misfit != null) {
-            throw misfit;
+        if (mismatch != null) {
+            throw mismatch;
         }
         return null;
     }
 
-    public static DType dtype(String word) {
-        return ExportDetails.dtype(word)
+    public static DType dtype(String text) {
+        return ExportDetails.dtype(text)
                 .orElseThrow(() -> new CommandFailure(
-                        CommandFailure.USAGE, "--dtype " + word + ": a model is exported as float32 or bfloat16"));
+                        CommandFailure.USAGE, "--dtype " + text + ": a model is exported as float32 or bfloat16"));
     }
 }

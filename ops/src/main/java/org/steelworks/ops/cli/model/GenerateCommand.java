@@ -128,7 +128,7 @@ public final class GenerateCommand implements Callable<Integer> {
         try (LanguageModel loaded = LanguageModel.load(choice, device.chosen())) {
             loaded.notes().forEach(spec.commandLine().getErr()::println);
             TextGenerator generator = new TextGenerator(loaded);
-            Set<Integer> stops = ignoreEos ? Set.of() : chat ? generator.chatStops() : generator.usualStops();
+            Set<Integer> stops = ignoreEos ? Set.of() : chat ? generator.chatStops() : generator.defaultStops();
             Set<Integer> allStops = new HashSet<>(stops);
             allStops.addAll(stopIds);
             TextGenerator.Settings settings = new TextGenerator.Settings(maxNewTokens, chosen, Set.copyOf(allStops));
@@ -155,16 +155,16 @@ public final class GenerateCommand implements Callable<Integer> {
                     out.print(piece);
                     out.flush();
                 };
-        TextGenerator.Written written = chat
+        TextGenerator.Written result = chat
                 ? generator.answer(conversation(text), settings, pieces, () -> false)
                 : generator.complete(text, settings, pieces, () -> false);
         if (json) {
-            print(written, true);
+            print(result, true);
         } else {
             out.println();
             out.flush();
         }
-        if (written.end() == Completion.End.MAX_POSITIONS) {
+        if (result.end() == Completion.End.MAX_POSITIONS) {
             spec.commandLine()
                     .getErr()
                     .println("the model's context length is reached (" + architecture.maxPositionsKey() + ")");
@@ -176,16 +176,16 @@ public final class GenerateCommand implements Callable<Integer> {
         return system == null ? List.of(user) : List.of(new ChatMessage("system", system), user);
     }
 
-    private void print(TextGenerator.Written written, boolean hasText) {
+    private void print(TextGenerator.Written result, boolean hasText) {
         ObjectNode node = JsonNodeFactory.instance.objectNode();
         ArrayNode promptIds = node.putArray("prompt_ids");
-        written.promptIds().forEach(promptIds::add);
+        result.promptIds().forEach(promptIds::add);
         ArrayNode ids = node.putArray("ids");
-        written.ids().forEach(ids::add);
+        result.ids().forEach(ids::add);
         if (hasText) {
-            node.put("text", written.text());
+            node.put("text", result.text());
         }
-        node.put("finish_reason", written.end().name().toLowerCase(Locale.ROOT));
+        node.put("finish_reason", result.end().name().toLowerCase(Locale.ROOT));
         spec.commandLine().getOut().println(node);
     }
 }

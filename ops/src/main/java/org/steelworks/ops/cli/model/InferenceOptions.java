@@ -32,12 +32,12 @@ final class InferenceOptions {
         if (quantize != null && !quantize.equals("int8")) {
             throw new CommandFailure(CommandFailure.USAGE, "--quantize " + quantize + ": the only type is int8");
         }
-        return quantize == null ? exact() : exact().quantized();
+        return quantize == null ? unquantized() : unquantized().quantized();
     }
 
-    private ModelDevice exact() {
+    private ModelDevice unquantized() {
         return device.chosen(Arrays.stream(TrainSpec.Precision.values())
-                .filter(known -> known.key().equals(precision))
+                .filter(candidate -> candidate.key().equals(precision))
                 .findFirst()
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE, "--precision " + precision + ": give fp32 or bf16-mixed")));

@@ -92,9 +92,9 @@ public final class LogitsCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--dtype " + dtype + ": only float32 is supported; omit the option");
         }
-        ModelDevice on = device.chosen();
-        if (objective.given()) {
-            return written(objective.compute(model, in, grads, on));
+        ModelDevice modelDevice = device.chosen();
+        if (objective.isRequested()) {
+            return writeResults(objective.compute(model, in, grads, modelDevice));
         }
         HostTensor ids = required(IDS);
         HostTensor targets = TensorFile.read(in, TARGETS);
@@ -105,18 +105,18 @@ public final class LogitsCommand implements Callable<Integer> {
         }
         List<HostTensor> results = new ArrayList<>();
         try (ModelFolder folder = ModelFolder.open(model);
-                DeviceThread thread = DeviceThread.start(on.placement(), new DeviceSettings(on.threads(), 1))) {
+                DeviceThread thread = DeviceThread.start(modelDevice.placement(), new DeviceSettings(modelDevice.threads(), 1))) {
             check(folder.spec(), ids);
             FlatVectors weights = folder.weights();
             thread.call("logits", () -> {
-                compute(on.placement(), weights, ids, targets, results);
+                compute(modelDevice.placement(), weights, ids, targets, results);
                 return null;
             });
         }
-        return written(results);
+        return writeResults(results);
     }
 
-    private int written(List<HostTensor> results) throws IOException {
+    private int writeResults(List<HostTensor> results) throws IOException {
         TensorFile.write(out, results);
         spec.commandLine().getErr().println("wrote " + results.size() + " tensors to " + out);
         return 0;
@@ -153,14 +153,14 @@ public final class LogitsCommand implements Callable<Integer> {
             if (grads) {
                 ModelProbe.Gradients gradients = probe.gradients(ids, targets, ignoreIndex, () -> false);
                 results.add(scalar("loss", gradients.loss()));
-                results.addAll(named(gradients.gradients()));
+                results.addAll(gradientTensors(gradients.gradients()));
             } else if (targets != null) {
                 results.add(scalar("loss", probe.loss(ids, targets, ignoreIndex, () -> false)));
             }
         }
     }
 
-    static List<HostTensor> named(Map<String, HostTensor> gradients) {
+    static List<HostTensor> gradientTensors(Map<String, HostTensor> gradients) {
         return gradients.entrySet().stream()
                 .map(entry -> new HostTensor(
                         "grad." + entry.getKey(),

@@ -29,10 +29,10 @@ final class ObjectiveOptions {
             UpdateRows.IDS,
             UpdateRows.MASK,
             UpdateRows.LABELS,
-            UpdateRows.PROMPT,
+            UpdateRows.PROMPT_LENGTH,
             UpdateRows.ADVANTAGES,
-            UpdateRows.BEFORE,
-            UpdateRows.ANSWERS);
+            UpdateRows.OLD_LOG_PROBS,
+            UpdateRows.RESPONSE_MASK);
 
     @Option(
             names = "--objective",
@@ -54,7 +54,7 @@ final class ObjectiveOptions {
     private List<String> sets = new ArrayList<>();
 
     /** Whether {@code --objective} was given. Rejects options that require it if it was not. */
-    boolean given() {
+    boolean isRequested() {
         if (kind == null && (reference != null || !sets.isEmpty())) {
             throw usage("--reference and --set require --objective: add --objective sft, dpo or grpo");
         }
@@ -66,41 +66,41 @@ final class ObjectiveOptions {
     }
 
     private ObjectiveSpec objective() {
-        RunKind asked = RunKind.of(kind)
-                .filter(RunKind::tunes)
+        RunKind runKind = RunKind.of(kind)
+                .filter(RunKind::isFineTuning)
                 .orElseThrow(() -> usage("--objective " + kind + ": give sft, dpo or grpo"));
         for (String option : sets) {
             if (!option.startsWith(kind + ".")) {
                 throw usage("--set " + option + ": "
-                        + (asked == RunKind.SFT
+                        + (runKind == RunKind.SFT
                                 ? "sft has no settings; omit the option"
                                 : "only keys of " + kind + " apply here, such as " + kind + "."
-                                        + (asked == RunKind.DPO ? "beta" : "clip")));
+                                        + (runKind == RunKind.DPO ? "beta" : "clip")));
             }
         }
-        return RecipeReader.objective(asked, sets);
+        return RecipeReader.objective(runKind, sets);
     }
 
     /** Computes the loss, the log-probabilities and optionally the gradients for the rows in a file. */
-    List<HostTensor> compute(Path model, Path in, boolean grads, ModelDevice on) throws IOException {
+    List<HostTensor> compute(Path model, Path in, boolean grads, ModelDevice device) throws IOException {
         ObjectiveSpec objective = objective();
         UpdateRows rows = rows(objective.kind(), in);
         try (ModelFolder folder = ModelFolder.open(model);
-                ModelFolder other = ModelFolder.open(reference == null ? model : reference);
-                DeviceThread thread = DeviceThread.start(on.placement(), new DeviceSettings(on.threads(), 1))) {
+                ModelFolder referenceFolder = ModelFolder.open(reference == null ? model : reference);
+                DeviceThread thread = DeviceThread.start(device.placement(), new DeviceSettings(device.threads(), 1))) {
             LogitsCommand.checkLength(in, folder.spec(), rows.batch().length());
-            LogitsCommand.checkLength(in, other.spec(), rows.batch().length());
+            LogitsCommand.checkLength(in, referenceFolder.spec(), rows.batch().length());
             FlatVectors weights = folder.weights();
-            FlatVectors others = reference == null ? weights : other.weights();
+            FlatVectors referenceWeights = reference == null ? weights : referenceFolder.weights();
             List<HostTensor> results = new ArrayList<>();
             thread.call("update", () -> {
-                try (KernelLibrary library = KernelLibrary.open(on.placement());
+                try (KernelLibrary library = KernelLibrary.open(device.placement());
                         ModelProbe probe = new ModelProbe(library, weights);
-                        ModelProbe compared = new ModelProbe(library, others)) {
-                    ModelProbe.Update update = probe.update(rows, objective, compared, grads, () -> false);
+                        ModelProbe referenceProbe = new ModelProbe(library, referenceWeights)) {
+                    ModelProbe.Update update = probe.update(rows, objective, referenceProbe, grads, () -> false);
                     results.add(LogitsCommand.scalar("loss", update.loss()));
                     results.add(update.logProbs());
-                    results.addAll(LogitsCommand.named(update.gradients()));
+                    results.addAll(LogitsCommand.gradientTensors(update.gradients()));
                 }
                 return null;
             });
@@ -111,7 +111,7 @@ final class ObjectiveOptions {
     private static UpdateRows rows(RunKind kind, Path in) throws IOException {
         Map<String, HostTensor> tensors = new HashMap<>();
         for (String name : TENSORS) {
-            HostTensor tensor = name.equals(UpdateRows.IDS) ? TensorFile.read(in, name) : TensorFile.numbers(in, name);
+            HostTensor tensor = name.equals(UpdateRows.IDS) ? TensorFile.read(in, name) : TensorFile.readNumeric(in, name);
             if (tensor != null) {
                 tensors.put(name, tensor);
             }

@@ -52,7 +52,7 @@ final class PromptIds {
             reader.add(text, file.toString());
         }
         if (reader.prompts.isEmpty()) {
-            throw reader.wrong(file.toString(), "it holds no prompt");
+            throw reader.invalidInput(file.toString(), "it holds no prompt");
         }
         return reader.prompts;
     }
@@ -92,10 +92,10 @@ final class PromptIds {
         }
     }
 
-    private void add(String text, String where) throws IOException {
+    private void add(String text, String location) throws IOException {
         JsonNode value;
         try {
-            value = CanonicalJson.read(text, where);
+            value = CanonicalJson.read(text, location);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -103,33 +103,33 @@ final class PromptIds {
             value = value.has("ids") ? value.get("ids") : value.path("input_ids");
         }
         if (!value.isArray() || value.isEmpty()) {
-            throw wrong(where, "there is no list of ids");
+            throw invalidInput(location, "there is no list of ids");
         }
         if (value.get(0).isArray()) {
             for (JsonNode prompt : value) {
-                prompts.add(ids(prompt, where));
+                prompts.add(ids(prompt, location));
             }
         } else {
-            prompts.add(ids(value, where));
+            prompts.add(ids(value, location));
         }
     }
 
-    private int[] ids(JsonNode list, String where) throws IOException {
+    private int[] ids(JsonNode list, String location) throws IOException {
         if (!list.isArray() || list.isEmpty()) {
-            throw wrong(where, "a prompt is empty or is not a list of ids");
+            throw invalidInput(location, "a prompt is empty or is not a list of ids");
         }
         int[] ids = new int[list.size()];
         for (int i = 0; i < ids.length; i++) {
             if (!list.get(i).canConvertToInt() || !list.get(i).isIntegralNumber()) {
-                throw wrong(where, "id " + i + " is " + list.get(i));
+                throw invalidInput(location, "id " + i + " is " + list.get(i));
             }
             ids[i] = list.get(i).intValue();
         }
         return ids;
     }
 
-    private IOException wrong(String where, String what) {
-        return new IOException(where + ": " + what + "; give token ids as JSON, such as [1, 2, 3], one prompt per line"
-                + (where.equals(file.toString()) ? "" : " of " + file.getFileName()));
+    private IOException invalidInput(String location, String problem) {
+        return new IOException(location + ": " + problem + "; give token ids as JSON, such as [1, 2, 3], one prompt per line"
+                + (location.equals(file.toString()) ? "" : " of " + file.getFileName()));
     }
 }

@@ -15,10 +15,10 @@ import org.steelworks.ops.run.scores.NextCheckpoint;
 /**
  * Evaluates the checkpoints of a run as they appear, until the run has ended.
  *
- * @param wanted the evaluation, with the run's folder as the model
+ * @param spec the evaluation, with the run's folder as the model
  */
-record RunEvaluations(EvalSpec wanted, PrintWriter err, One one) {
-    private static final long LOOK_EVERY_NS = TimeUnit.SECONDS.toNanos(2);
+record RunEvaluations(EvalSpec spec, PrintWriter err, One evaluator) {
+    private static final long POLL_INTERVAL_NS = TimeUnit.SECONDS.toNanos(2);
 
     /** Evaluates one checkpoint. */
     @FunctionalInterface
@@ -27,39 +27,39 @@ record RunEvaluations(EvalSpec wanted, PrintWriter err, One one) {
     }
 
     void follow() throws IOException {
-        CheckpointSeries series = CheckpointSeries.of(wanted, Clock.systemUTC());
-        boolean waits = false;
+        CheckpointSeries series = CheckpointSeries.of(spec, Clock.systemUTC());
+        boolean waiting = false;
         while (true) {
             NextCheckpoint next = series.next();
             if (next instanceof NextCheckpoint.End end) {
                 err.println(
-                        "all checkpoints of " + wanted.model() + " are scored, and the run has ended: " + end.why());
+                        "all checkpoints of " + spec.model() + " are scored, and the run has ended: " + end.reason());
                 return;
             }
             if (next instanceof NextCheckpoint.Take take) {
                 evaluate(series, take.step());
-                waits = false;
+                waiting = false;
                 continue;
             }
-            if (!waits) {
-                err.println("waiting for the next checkpoint of " + wanted.model()
+            if (!waiting) {
+                err.println("waiting for the next checkpoint of " + spec.model()
                         + ", which has not ended (Ctrl-C stops waiting; the same command resumes)");
             }
-            waits = true;
-            LockSupport.parkNanos(LOOK_EVERY_NS);
+            waiting = true;
+            LockSupport.parkNanos(POLL_INTERVAL_NS);
         }
     }
 
     private void evaluate(CheckpointSeries series, long step) throws IOException {
         err.println("scoring step " + step);
         try {
-            one.evaluate(series.of(step), step);
+            evaluator.evaluate(series.of(step), step);
         } catch (NoSuchFileException | FormatException e) {
-            Optional<String> passedOver = series.passedOver(step);
-            if (passedOver.isEmpty()) {
+            Optional<String> skipReason = series.skipReason(step);
+            if (skipReason.isEmpty()) {
                 throw e;
             }
-            err.println(passedOver.get());
+            err.println(skipReason.get());
         }
         series.done(step);
     }

@@ -48,8 +48,8 @@ import picocli.CommandLine.Spec;
                     + " for an sft recipe. After an interruption, run the same command to resume."
         })
 public final class SampleCommand implements Callable<Integer> {
-    private static final String SETTINGS = "sample.json";
-    private static final String RIGHT = "right.jsonl";
+    private static final String SETTINGS_FILE = "sample.json";
+    private static final String CORRECT_FILE = "right.jsonl";
 
     @Spec
     private CommandSpec spec;
@@ -120,7 +120,7 @@ public final class SampleCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--reward " + reward + ": give one of " + ObjectiveSpec.Grpo.REWARDS);
         }
-        ObjectiveSpec.Grpo judged = new ObjectiveSpec.Grpo(
+        ObjectiveSpec.Grpo rewardSpec = new ObjectiveSpec.Grpo(
                 completions,
                 0,
                 maxNewTokens,
@@ -135,19 +135,19 @@ public final class SampleCommand implements Callable<Integer> {
                 command,
                 false,
                 false);
-        List<String> rows = SamplePrompts.read(prompts, judged);
-        Sampling chosen = sampling.of(model, base.folder());
-        keepSettings(chosen);
+        List<String> rows = SamplePrompts.read(prompts, rewardSpec);
+        Sampling samplingSettings = sampling.of(model, base.folder());
+        recordOrCheckSettings(samplingSettings);
         ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), Thinking.AUTO);
         try (LanguageModel loaded = LanguageModel.load(choice, device.chosen())) {
             loaded.notes().forEach(spec.commandLine().getErr()::println);
             new AnswerSampler(
                             loaded,
                             tokenizerFolder(),
-                            new AnswerSampler.Settings(completions, maxNewTokens, chosen, judged))
-                    .write(rows, out, (done, line) -> say(done, rows.size(), line));
+                            new AnswerSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec))
+                    .write(rows, out, (done, line) -> printProgress(done, rows.size(), line));
         }
-        keepRight();
+        writeCorrectAnswers();
         return 0;
     }
 
@@ -163,54 +163,54 @@ public final class SampleCommand implements Callable<Integer> {
     /**
      * Records the settings, or checks them when resuming, so that one file never mixes answers from different settings.
      */
-    private void keepSettings(Sampling chosen) throws IOException {
-        ObjectNode asked = JsonNodeFactory.instance.objectNode();
-        asked.put("model", model.toAbsolutePath().normalize().toString());
+    private void recordOrCheckSettings(Sampling samplingSettings) throws IOException {
+        ObjectNode settings = JsonNodeFactory.instance.objectNode();
+        settings.put("model", model.toAbsolutePath().normalize().toString());
         if (base.folder() != null) {
-            asked.put("base", base.folder().toAbsolutePath().normalize().toString());
+            settings.put("base", base.folder().toAbsolutePath().normalize().toString());
         }
-        asked.put("prompts", prompts.toAbsolutePath().normalize().toString());
-        asked.put("completions", completions).put("max_new_tokens", maxNewTokens);
-        asked.put("reward", command.isEmpty() ? reward : String.join(" ", command));
-        asked.put("sampling", chosen.toString());
-        Path file = out.resolve(SETTINGS);
+        settings.put("prompts", prompts.toAbsolutePath().normalize().toString());
+        settings.put("completions", completions).put("max_new_tokens", maxNewTokens);
+        settings.put("reward", command.isEmpty() ? reward : String.join(" ", command));
+        settings.put("sampling", samplingSettings.toString());
+        Path file = out.resolve(SETTINGS_FILE);
         if (Files.exists(file)) {
             JsonNode before = JSON.readTree(Files.readAllBytes(file));
-            if (!before.equals(asked)) {
+            if (!before.equals(settings)) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,
-                        out + " has answers that were generated with " + before + ", not with " + asked
+                        out + " has answers that were generated with " + before + ", not with " + settings
                                 + ": use the same options to resume, or choose another folder");
             }
             return;
         }
         Files.createDirectories(out);
-        new AtomicPublish(new DirectoryStore(out)).file("", SETTINGS, JSON.writeValueAsBytes(asked));
+        new AtomicPublish(new DirectoryStore(out)).file("", SETTINGS_FILE, JSON.writeValueAsBytes(settings));
     }
 
-    private void say(long done, int all, ObjectNode line) {
-        long right = 0;
+    private void printProgress(long done, int total, ObjectNode line) {
+        long correct = 0;
         for (JsonNode answer : line.path("answers")) {
-            right += isRight(answer) ? 1 : 0;
+            correct += isCorrect(answer) ? 1 : 0;
         }
         spec.commandLine()
                 .getErr()
-                .println(String.format(Locale.ROOT, "  prompt %d/%d  %d of %d right", done, all, right, completions));
+                .println(String.format(Locale.ROOT, "  prompt %d/%d  %d of %d right", done, total, correct, completions));
     }
 
-    private static boolean isRight(JsonNode answer) {
+    private static boolean isCorrect(JsonNode answer) {
         return answer.path("verdict").asText().equals(Verdict.RIGHT.key());
     }
 
     /** Writes the correct answers as conversations, without duplicates for a prompt. */
-    private void keepRight() throws IOException {
+    private void writeCorrectAnswers() throws IOException {
         StringBuilder kept = new StringBuilder();
         int conversations = 0;
         for (String text : Files.readAllLines(out.resolve(AnswerSampler.ANSWERS))) {
             JsonNode line = JSON.readTree(text);
             Set<String> seen = new HashSet<>();
             for (JsonNode answer : line.path("answers")) {
-                if (isRight(answer) && seen.add(answer.path("completion").asText())) {
+                if (isCorrect(answer) && seen.add(answer.path("completion").asText())) {
                     ObjectNode example = JsonNodeFactory.instance.objectNode();
                     example.putArray("messages")
                             .add(message("user", line.path("prompt").asText()))
@@ -221,8 +221,8 @@ public final class SampleCommand implements Callable<Integer> {
             }
         }
         new AtomicPublish(new DirectoryStore(out))
-                .file("", RIGHT, kept.toString().getBytes(StandardCharsets.UTF_8));
-        spec.commandLine().getOut().println(conversations + " right answers in " + out.resolve(RIGHT));
+                .file("", CORRECT_FILE, kept.toString().getBytes(StandardCharsets.UTF_8));
+        spec.commandLine().getOut().println(conversations + " right answers in " + out.resolve(CORRECT_FILE));
     }
 
     private static ObjectNode message(String role, String content) {

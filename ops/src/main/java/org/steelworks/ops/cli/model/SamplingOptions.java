@@ -58,12 +58,12 @@ final class SamplingOptions {
         if (greedy) {
             return new Sampling(0, 0, 1, repetitionPenalty == null ? 1 : repetitionPenalty, seed);
         }
-        GenerationDefaults.Wish wish = new GenerationDefaults.Wish(
+        GenerationDefaults.Wish overrides = new GenerationDefaults.Wish(
                 Optional.ofNullable(temperature),
                 Optional.ofNullable(topK),
                 Optional.ofNullable(topP),
                 Optional.ofNullable(minP),
                 Optional.ofNullable(repetitionPenalty));
-        return GenerationDefaults.of(model, base).sampling(wish, seed, Adjustments.NONE);
+        return GenerationDefaults.of(model, base).sampling(overrides, seed, Adjustments.NONE);
     }
 }

@@ -158,13 +158,13 @@ public final class ServeCommand implements Callable<Integer> {
                 key(),
                 tls(),
                 device.chosen(),
-                bytes(),
+                memoryLimit(),
                 slots,
                 waiting,
                 allowedHosts,
                 reasoning,
                 base.folder());
-        CompletableFuture<Integer> end = EndSignals.first();
+        CompletableFuture<Integer> shutdown = EndSignals.first();
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();
             serving.notes().forEach(err::println);
@@ -174,13 +174,13 @@ public final class ServeCommand implements Callable<Integer> {
             out.flush();
             Invocation.of(spec).note("Serving " + String.join(", ", serving.names()) + ". Ctrl-C stops the server.");
             CompletableFuture<DeviceFault> fault = DeviceFault.fatal();
-            CompletableFuture.anyOf(end, fault).get();
+            CompletableFuture.anyOf(shutdown, fault).get();
             if (fault.isDone()) {
                 throw new CommandFailure(
                         CommandFailure.FAILED,
                         "the server stops, because " + fault.get().advice());
             }
-            int exitCode = end.get();
+            int exitCode = shutdown.get();
             err.println("Shutting down after the requests in progress have finished.");
             return exitCode;
         }
@@ -189,22 +189,22 @@ public final class ServeCommand implements Callable<Integer> {
     /** A hub model is downloaded now, and is served under its hub name unless it is given another. */
     private String local(String model) {
         int equals = model.indexOf('=');
-        Path given = Path.of(model.substring(equals + 1));
-        Path folder = HubArguments.local(spec, given, HubPart.MODEL);
-        return folder.equals(given) ? model : (equals > 0 ? model.substring(0, equals) : given) + "=" + folder;
+        Path argument = Path.of(model.substring(equals + 1));
+        Path folder = HubArguments.local(spec, argument, HubPart.MODEL);
+        return folder.equals(argument) ? model : (equals > 0 ? model.substring(0, equals) : argument) + "=" + folder;
     }
 
     private Optional<String> key() throws IOException {
         if (key != null && keyFile != null) {
             throw new CommandFailure(CommandFailure.USAGE, "give --api-key or --api-key-file, not both");
         }
-        String given = key != null
+        String apiKey = key != null
                 ? key
                 : keyFile != null ? Files.readString(keyFile) : System.getenv().getOrDefault("STEEL_API_KEY", "");
-        if (given.isBlank() && (key != null || keyFile != null)) {
+        if (apiKey.isBlank() && (key != null || keyFile != null)) {
             throw new CommandFailure(CommandFailure.USAGE, "the API key is empty: give a key that clients can send");
         }
-        return given.isBlank() ? Optional.empty() : Optional.of(given.strip());
+        return apiKey.isBlank() ? Optional.empty() : Optional.of(apiKey.strip());
     }
 
     private Optional<SSLContext> tls() {
@@ -218,7 +218,7 @@ public final class ServeCommand implements Callable<Integer> {
         return Optional.of(HttpSettings.tls(keyStore, passwordFile, "--tls-key-store"));
     }
 
-    private long bytes() {
+    private long memoryLimit() {
         if (device.chosen().isGpu()) {
             // the server lowers this to the GPU's free memory
             return memory == null ? Long.MAX_VALUE : ServeSystemSettings.bytes(memory);

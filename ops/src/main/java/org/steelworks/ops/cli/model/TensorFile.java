@@ -29,7 +29,7 @@ final class TensorFile {
     }
 
     /** Reads an integer or floating-point tensor. Returns null if the file has no tensor of that name. */
-    static HostTensor numbers(Path file, String name) throws IOException {
+    static HostTensor readNumeric(Path file, String name) throws IOException {
         return read(file, name, List.of(DType.I64, DType.I32, DType.F32, DType.F64));
     }
 

@@ -66,9 +66,9 @@ final class FolderRun {
     /** Runs the stages on an embedded node, which is closed afterwards. */
     Path onNode(int port, Body body) throws Exception {
         LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), workers, 1, port);
-        console.starts(options.dir());
+        console.onNodeStarting(options.dir());
         try (LocalNode node = LocalNode.start(options)) {
-            console.say("Dashboard: " + node.url() + "   (token in " + node.tokenFile() + ")");
+            console.println("Dashboard: " + node.url() + "   (token in " + node.tokenFile() + ")");
             return body.run(node);
         }
     }
@@ -76,10 +76,10 @@ final class FolderRun {
     /**
      * Creates the folder. Rejects one that holds an earlier quickstart, unless {@code resume} is set.
      *
-     * @param made the subfolders that indicate an earlier quickstart; other files, such as the user's text, are allowed
+     * @param markerFolders the subfolders that indicate an earlier quickstart; other files, such as the user's text, are allowed
      */
-    void begin(boolean resume, String... made) throws IOException {
-        if (!resume && Stream.of(made).anyMatch(folder -> Files.exists(dir.resolve(folder)))) {
+    void begin(boolean resume, String... markerFolders) throws IOException {
+        if (!resume && Stream.of(markerFolders).anyMatch(folder -> Files.exists(dir.resolve(folder)))) {
             throw new IllegalArgumentException(dir
                     + " holds an earlier quickstart: add --resume to continue it, or name another folder with --dir");
         }
@@ -89,19 +89,19 @@ final class FolderRun {
     /**
      * The seed for a new recipe. Refuses a seed that differs from that of the folder's recipe.
      *
-     * @param asked null if the user gave none
+     * @param requestedSeed null if the user gave none
      */
-    long seed(Long asked) throws IOException {
-        if (asked == null) {
+    long seed(Long requestedSeed) throws IOException {
+        if (requestedSeed == null) {
             return DEFAULT_SEED;
         }
         Path recipe = dir.resolve("recipe.yaml");
         Matcher earlier = SEED.matcher(Files.exists(recipe) ? Files.readString(recipe) : "");
-        if (earlier.find() && !earlier.group(1).equals(asked.toString())) {
-            throw new IllegalArgumentException("--seed is " + asked + ", but the quickstart in " + dir
+        if (earlier.find() && !earlier.group(1).equals(requestedSeed.toString())) {
+            throw new IllegalArgumentException("--seed is " + requestedSeed + ", but the quickstart in " + dir
                     + " began with seed " + earlier.group(1) + ": leave out --seed, or name another folder with --dir");
         }
-        return asked;
+        return requestedSeed;
     }
 
     static Recipe read(Path recipe) {
@@ -119,7 +119,7 @@ final class FolderRun {
         String before =
                 stages.run(Stage.SAMPLE_BEFORE, () -> Stages.samples(untrained(recipe), List.of(prompt), sampling)
                         .get(0));
-        console.say("  untrained model: " + Stages.inOneLine(before));
+        console.println("  untrained model: " + Stages.inOneLine(before));
         long step = stages.run(Stage.TRAIN, training);
         CheckpointFolder checkpoint = checkpoints().open(step);
         String sha256 = CheckpointHash.ofWeights(checkpoint);
@@ -127,7 +127,7 @@ final class FolderRun {
                 stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, !sampling.greedy())),
                 sha256,
                 before,
-                DeviceChoice.forAnswers(recipe.training()));
+                DeviceChoice.forInference(recipe.training()));
     }
 
     CheckpointCatalog checkpoints() throws IOException {
@@ -139,7 +139,7 @@ final class FolderRun {
                 recipe.training().model().spec(),
                 recipe.training().train().seed(),
                 dir.resolve("tokenizer"),
-                DeviceChoice.forAnswers(recipe.training()));
+                DeviceChoice.forInference(recipe.training()));
     }
 
     /** Trains to the end, and returns the last step. An interrupted run is resumed, and its earlier kills are counted. */
@@ -147,12 +147,12 @@ final class FolderRun {
         long steps = recipe.training().train().steps();
         RunRecord earlier = RunRecord.read(dir.resolve("run"));
         if (earlier.steps() > 0) {
-            console.say("  step " + earlier.steps() + " of " + steps + " is done, kills so far: " + earlier.kills());
+            console.println("  step " + earlier.steps() + " of " + steps + " is done, kills so far: " + earlier.kills());
         }
         KillPlan plan = KillPlan.of(earlier.steps(), steps, workers, earlier.kills(), kills);
-        JobView end = job(node, recipe, new TrainingStage(node::killWorker, console, steps, plan));
-        requireSuccess(end);
-        return end.step();
+        JobView finalStatus = job(node, recipe, new TrainingStage(node::killWorker, console, steps, plan));
+        requireSuccess(finalStatus);
+        return finalStatus.step();
     }
 
     /** Submits or resumes the recipe's job, and follows it until it ends. */
@@ -164,12 +164,12 @@ final class FolderRun {
                         dir.resolve("recipe.yaml").toString(),
                         dir.resolve("run"),
                         workers)
-                .runUntilSignal(listener, console::say);
+                .runUntilSignal(listener, console::println);
     }
 
-    void requireSuccess(JobView end) {
-        if (end.state() != JobState.SUCCEEDED) {
-            throw new NodeFailure("training ended as " + end.state() + " at step " + end.step() + ": " + end.reason()
+    void requireSuccess(JobView finalStatus) {
+        if (finalStatus.state() != JobState.SUCCEEDED) {
+            throw new NodeFailure("training ended as " + finalStatus.state() + " at step " + finalStatus.step() + ": " + finalStatus.reason()
                     + "; logs are in " + dir.resolve("node/logs"));
         }
     }
@@ -192,18 +192,18 @@ final class FolderRun {
         summary.put("sample_before", trained.before()).put("sample", after.get(0));
         after.forEach(summary.putArray("samples")::add);
         Path file = stages.write(summary);
-        console.say("");
-        console.say(String.format(
+        console.println("");
+        console.println(String.format(
                 Locale.ROOT,
                 "Loss %.2f -> %.2f%s, total %.0f s",
                 summary.path("first_loss").asDouble(),
                 summary.path("last_loss").asDouble(),
                 score,
                 summary.path("seconds").path("total").asDouble()));
-        console.say("Before:  " + Stages.inOneLine(trained.before()));
-        after.forEach(sample -> console.say("After:   " + Stages.inOneLine(sample)));
-        details.forEach(console::say);
-        console.say("Summary: " + file);
+        console.println("Before:  " + Stages.inOneLine(trained.before()));
+        after.forEach(sample -> console.println("After:   " + Stages.inOneLine(sample)));
+        details.forEach(console::println);
+        console.println("Summary: " + file);
         return file;
     }
 

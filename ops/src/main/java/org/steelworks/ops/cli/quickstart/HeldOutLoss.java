@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 record HeldOutLoss(double before, long step, double loss, double last) {
     /** A smaller rise is noise. */
-    private static final double RISE = 1.02;
+    private static final double OVERFIT_RATIO = 1.02;
 
     /**
      * Chooses the checkpoint with the lowest loss; empty if none was validated.
@@ -43,7 +43,7 @@ record HeldOutLoss(double before, long step, double loss, double last) {
                 before,
                 loss,
                 step);
-        return last <= RISE * loss
+        return last <= OVERFIT_RATIO * loss
                 ? result
                 : result + String.format(Locale.ROOT, ". Later steps memorized the text and raised it to %.2f", last);
     }

@@ -15,9 +15,9 @@ import java.util.List;
  * documents as a whole, and the ends of long ones. A text that is a single document is therefore split too.
  */
 public final class HeldOutText {
-    private static final double MOST_SHARE = 0.05;
+    private static final double MAX_SHARE = 0.05;
     /** Enough for a stable loss, and little enough to validate often. */
-    private static final double MOST_BYTES = 50_000;
+    private static final double MAX_BYTES = 50_000;
 
     private static final double PASSAGE_CHARACTERS = 1000;
     /** A small text gets shorter passages. A character has up to 3 bytes, so this leaves room for two passages. */
@@ -31,20 +31,20 @@ public final class HeldOutText {
         for (Path file : documents) {
             bytes += Files.size(file);
         }
-        double share = Math.min(MOST_SHARE, MOST_BYTES / bytes);
+        double share = Math.min(MAX_SHARE, MAX_BYTES / bytes);
         double passage = Math.max(2, Math.min(PASSAGE_CHARACTERS, share * bytes / BYTES_PER_PASSAGE_CHARACTER));
-        double due = 0;
-        try (OutputStream kept = new BufferedOutputStream(Files.newOutputStream(training));
-                OutputStream held = new BufferedOutputStream(Files.newOutputStream(heldOut))) {
+        double charactersToHoldOut = 0;
+        try (OutputStream trainingOut = new BufferedOutputStream(Files.newOutputStream(training));
+                OutputStream heldOutStream = new BufferedOutputStream(Files.newOutputStream(heldOut))) {
             for (Path file : documents) {
                 try (BufferedReader lines = Files.newBufferedReader(file)) {
                     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                         String text = JSON.readTree(line).path("text").asText();
-                        due += share * text.length();
-                        int cut = due < Math.min(passage, text.length()) ? text.length() : cut(text, (int) due);
-                        due -= text.length() - cut;
-                        write(kept, text.substring(0, cut));
-                        write(held, text.substring(cut));
+                        charactersToHoldOut += share * text.length();
+                        int cut = charactersToHoldOut < Math.min(passage, text.length()) ? text.length() : cut(text, (int) charactersToHoldOut);
+                        charactersToHoldOut -= text.length() - cut;
+                        write(trainingOut, text.substring(0, cut));
+                        write(heldOutStream, text.substring(cut));
                     }
                 }
             }

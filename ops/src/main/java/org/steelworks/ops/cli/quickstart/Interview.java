@@ -12,31 +12,31 @@ import org.steelworks.text.chat.ChatMessage;
  * The result of asking a chat model factual questions and counting the answers that contain the expected fact.
  *
  * @param example the first question and its answer
- * @param known the first correctly answered question; empty if there is none
+ * @param firstCorrectQuestion the first correctly answered question; empty if there is none
  */
-record Interview(int asked, int right, String example, String known) {
+record Interview(int questionCount, int correct, String example, String firstCorrectQuestion) {
     private static final int ANSWER_TOKENS = 24;
 
     /** Asks the questions, then closes the model. */
     static Interview of(LanguageModel model, List<QuickstartCorpus.Question> questions) throws IOException {
         try (model) {
-            TextGenerator writer = new TextGenerator(model);
+            TextGenerator generator = new TextGenerator(model);
             TextGenerator.Settings settings =
-                    new TextGenerator.Settings(ANSWER_TOKENS, Sampling.GREEDY, writer.chatStops());
-            int right = 0;
+                    new TextGenerator.Settings(ANSWER_TOKENS, Sampling.GREEDY, generator.chatStops());
+            int correct = 0;
             String example = "";
-            String known = "";
+            String firstCorrectQuestion = "";
             for (QuickstartCorpus.Question question : questions) {
-                String answer = writer.answer(
+                String answer = generator.answer(
                                 List.of(new ChatMessage("user", question.text())), settings, piece -> {}, () -> false)
                         .text();
                 if (answer.contains(question.fact())) {
-                    right++;
-                    known = known.isEmpty() ? question.text() : known;
+                    correct++;
+                    firstCorrectQuestion = firstCorrectQuestion.isEmpty() ? question.text() : firstCorrectQuestion;
                 }
                 example = example.isEmpty() ? question.text() + " " + Stages.inOneLine(answer) : example;
             }
-            return new Interview(questions.size(), right, example, known);
+            return new Interview(questions.size(), correct, example, firstCorrectQuestion);
         }
     }
 }

@@ -20,20 +20,20 @@ record KillPlan(List<Kill> kills) {
     /**
      * Plans the remaining kills. Drops some if too few steps remain.
      *
-     * @param recorded the number of completed steps
+     * @param completedSteps the number of completed steps
      * @param steps the run's total steps
-     * @param done the kills before the run was resumed
-     * @param wanted the total kills requested
+     * @param earlierKills the kills before the run was resumed
+     * @param totalKills the total kills requested
      */
-    static KillPlan of(long recorded, long steps, int workers, int done, int wanted) {
+    static KillPlan of(long completedSteps, long steps, int workers, int earlierKills, int totalKills) {
         List<Kill> plan = new ArrayList<>();
-        int left = Math.max(0, wanted - done);
-        long last = recorded;
-        for (int i = 0; i < left; i++) {
-            long step = recorded + (steps - recorded) * (i + 1) / (left + 1);
-            if (step > last && step < steps) {
-                plan.add(new Kill(step, workers - 1 - (done + i) % workers));
-                last = step;
+        int remaining = Math.max(0, totalKills - earlierKills);
+        long lastKillStep = completedSteps;
+        for (int i = 0; i < remaining; i++) {
+            long step = completedSteps + (steps - completedSteps) * (i + 1) / (remaining + 1);
+            if (step > lastKillStep && step < steps) {
+                plan.add(new Kill(step, workers - 1 - (earlierKills + i) % workers));
+                lastKillStep = step;
             }
         }
         return new KillPlan(plan);

@@ -14,20 +14,20 @@ import java.util.function.ToDoubleFunction;
  */
 record ModelChoice(Size size, int sequence, int microBatch, long steps, long textTokens) {
     /** More epochs than this teach almost nothing. */
-    static final int MOST_PASSES = 16;
+    static final int MAX_EPOCHS = 16;
     /**
-     * Any model memorizes a text with fewer tokens within seconds, so training then stops after {@link #MOST_PASSES}
+     * Any model memorizes a text with fewer tokens within seconds, so training then stops after {@link #MAX_EPOCHS}
      * epochs.
      */
     static final long TINY_TEXT = 20_000;
 
-    static final int MOST_MICRO_BATCH = 4;
+    static final int MAX_MICRO_BATCH = 4;
 
-    private static final int LEAST_STEPS = 40;
+    private static final int MIN_STEPS = 40;
     /** A short run learns more from many small steps than from few large ones. */
-    private static final int MANY_STEPS = 1000;
+    private static final int TARGET_STEPS = 1000;
     /** Smaller leaves compute inefficiently. */
-    private static final int LEAST_LEAF_TOKENS = 256;
+    private static final int MIN_LEAF_TOKENS = 256;
     /** With fewer training tokens per parameter, a large model does worse than a smaller one. */
     private static final double TOKENS_PER_PARAMETER = 5;
 
@@ -44,7 +44,7 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
         }
 
         /** The feed-forward layer's intermediate size: about 8/3 of the width. */
-        int inner() {
+        int intermediateSize() {
             return (width * 8 / 3 + 7) / 8 * 8;
         }
     }
@@ -65,37 +65,37 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
      *
      * @param textTokens the number of tokens in the packed text
      * @param seconds the training time
-     * @param pace measures a size's training speed in tokens per second
+     * @param tokensPerSecond measures a size's training speed in tokens per second
      */
-    static ModelChoice of(long textTokens, double seconds, int sequence, ToDoubleFunction<Size> pace) {
+    static ModelChoice of(long textTokens, double seconds, int sequence, ToDoubleFunction<Size> tokensPerSecond) {
         Size best = SIZES.get(0);
-        double tokens = pace.applyAsDouble(best) * seconds;
+        double tokens = tokensPerSecond.applyAsDouble(best) * seconds;
         for (Size size : SIZES.subList(1, SIZES.size())) {
             double needed = TOKENS_PER_PARAMETER * size.parameters();
             // a larger model is slower, so one that is already ruled out is not measured
-            if (Math.min(tokens, (double) MOST_PASSES * textTokens) < needed) {
+            if (Math.min(tokens, (double) MAX_EPOCHS * textTokens) < needed) {
                 break;
             }
-            double inTime = pace.applyAsDouble(size) * seconds;
-            if (inTime < needed) {
+            double trainableTokens = tokensPerSecond.applyAsDouble(size) * seconds;
+            if (trainableTokens < needed) {
                 break;
             }
             best = size;
-            tokens = inTime;
+            tokens = trainableTokens;
         }
-        int microBatch = MOST_MICRO_BATCH;
-        while (microBatch * sequence > LEAST_LEAF_TOKENS && tokens < MANY_STEPS * tokensPerStep(microBatch, sequence)) {
+        int microBatch = MAX_MICRO_BATCH;
+        while (microBatch * sequence > MIN_LEAF_TOKENS && tokens < TARGET_STEPS * tokensPerStep(microBatch, sequence)) {
             microBatch /= 2;
         }
         long perStep = tokensPerStep(microBatch, sequence);
-        long steps = Math.min(mostSteps(textTokens, perStep), Math.max(LEAST_STEPS, Math.round(tokens / perStep)));
+        long steps = Math.min(maxSteps(textTokens, perStep), Math.max(MIN_STEPS, Math.round(tokens / perStep)));
         return new ModelChoice(best, sequence, microBatch, steps, textTokens);
     }
 
     /** Returns the step limit, regardless of the time. Only a tiny text has one. */
-    static long mostSteps(long textTokens, long tokensPerStep) {
+    static long maxSteps(long textTokens, long tokensPerStep) {
         return textTokens < TINY_TEXT
-                ? Math.max(LEAST_STEPS, MOST_PASSES * textTokens / tokensPerStep)
+                ? Math.max(MIN_STEPS, MAX_EPOCHS * textTokens / tokensPerStep)
                 : Long.MAX_VALUE;
     }
 
@@ -110,7 +110,7 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
 
     /** Explains the choice in two lines. */
     List<String> reasons(long parameters) {
-        String read = epochs() < 1.5
+        String coverage = epochs() < 1.5
                 ? String.format(Locale.ROOT, "%.0f %% of the text", 100 * epochs())
                 : "the text " + Math.round(epochs()) + " times";
         return List.of(
@@ -124,8 +124,8 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
                         Locale.ROOT,
                         "Steps: %,d, which read %s; %s",
                         steps,
-                        read,
-                        steps == mostSteps(textTokens, tokensPerStep(microBatch, sequence))
+                        coverage,
+                        steps == maxSteps(textTokens, tokensPerStep(microBatch, sequence))
                                 ? "the run ends early, because more steps would only memorize so little text"
                                 : "the number is corrected during training to fit the time"));
     }

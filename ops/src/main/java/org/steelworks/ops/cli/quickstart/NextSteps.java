@@ -9,16 +9,16 @@ import java.util.Locale;
  * Suggests commands to try after a quickstart. They work when pasted into the current folder or the checkout.
  *
  * @param home the checkout
- * @param present the shell's working directory
+ * @param workingDir the shell's working directory
  * @param dir the quickstart's absolute folder
  * @param workers the worker count of the quickstart's recipe
  */
-record NextSteps(Path home, Path present, Path dir, int workers) {
+record NextSteps(Path home, Path workingDir, Path dir, int workers) {
 
     /** Uses this process's working directory, and the checkout that the launcher passed in. */
     static NextSteps of(Path dir, int workers) {
-        Path present = Path.of("").toAbsolutePath();
-        return new NextSteps(Path.of(System.getProperty("steel.home", present.toString())), present, dir, workers);
+        Path workingDir = Path.of("").toAbsolutePath();
+        return new NextSteps(Path.of(System.getProperty("steel.home", workingDir.toString())), workingDir, dir, workers);
     }
 
     /**
@@ -29,7 +29,7 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
      */
     List<String> lines(String question, long seed, String deviceOption) {
         String steel = steel();
-        String model = shown(dir.resolve("model"));
+        String model = shellPath(dir.resolve("model"));
         return List.of(
                 "",
                 question.isEmpty()
@@ -41,14 +41,14 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
                 "Reproduce the same weights without kills, and verify every checksum:",
                 "  " + steel + " quickstart --workers 1 --kills 0" + deviceOption
                         + (seed == FolderRun.DEFAULT_SEED ? "" : " --seed " + seed) + " --dir "
-                        + shown(dir.resolveSibling(dir.getFileName() + "-calm")),
-                "  " + steel + " checkpoint verify " + shown(dir.resolve("run")),
+                        + shellPath(dir.resolveSibling(dir.getFileName() + "-calm")),
+                "  " + steel + " checkpoint verify " + shellPath(dir.resolve("run")),
                 "Train a model on your own text, from any folder (this example uses the bundled stories):",
-                "  " + steel + " quickstart --in " + shown(dir.resolve("clean/stories.jsonl")) + " --minutes 5",
+                "  " + steel + " quickstart --in " + shellPath(dir.resolve("clean/stories.jsonl")) + " --minutes 5",
                 "The dashboard stopped with this command. Start a cluster that keeps running (dashboard at"
                         + " http://127.0.0.1:7600):",
-                "  " + steel + " up --workers " + workers + " --dir " + shown(dir.resolve("cluster")),
-                "  " + steel + " submit " + shown(dir.resolve("recipe.yaml")) + " --follow     # in a second terminal");
+                "  " + steel + " up --workers " + workers + " --dir " + shellPath(dir.resolve("cluster")),
+                "  " + steel + " submit " + shellPath(dir.resolve("recipe.yaml")) + " --follow     # in a second terminal");
     }
 
     /**
@@ -58,48 +58,48 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
      */
     List<String> afterOwnText(String opening, String question) {
         String steel = steel();
-        String generate = "  " + steel + " generate --model " + shown(dir.resolve("model"));
+        String generate = "  " + steel + " generate --model " + shellPath(dir.resolve("model"));
         List<String> lines = new ArrayList<>(List.of(
                 "",
                 "Generate text:",
                 generate + " --prompt " + quoted(opening) + " --max-new-tokens 200 --temperature 0.8"));
         if (!question.isEmpty()) {
             lines.add("Chat with the model (" + question + "):");
-            lines.add("  " + steel + " chat " + shown(dir.resolve("model")));
-            lines.add("  " + steel + " serve " + shown(dir.resolve("model")) + "     # in a browser");
+            lines.add("  " + steel + " chat " + shellPath(dir.resolve("model")));
+            lines.add("  " + steel + " serve " + shellPath(dir.resolve("model")) + "     # in a browser");
         }
         lines.addAll(List.of(
                 "Train it longer, or edit the recipe and train from scratch:",
-                "  " + steel + " continue " + shown(dir.resolve("run")) + " --steps +200",
-                "  " + steel + " train " + shown(dir.resolve("recipe.yaml")) + " --dir " + shown(dir.resolve("run-2")),
+                "  " + steel + " continue " + shellPath(dir.resolve("run")) + " --steps +200",
+                "  " + steel + " train " + shellPath(dir.resolve("recipe.yaml")) + " --dir " + shellPath(dir.resolve("run-2")),
                 "See what was read, kept and dropped, and why:",
-                "  " + shown(dir.resolve("clean/report.html"))));
+                "  " + shellPath(dir.resolve("clean/report.html"))));
         return lines;
     }
 
-    /** Suggests a pretrained model for a text that has fewer than {@code enough} tokens. */
-    List<String> fromPretrained(long tokens, long enough) {
-        String run = shown(dir.resolve("pretrained-run"));
+    /** Suggests a pretrained model for a text that has fewer than {@code minTokens} tokens. */
+    List<String> fromPretrained(long tokens, long minTokens) {
+        String run = shellPath(dir.resolve("pretrained-run"));
         return List.of(
                 "",
                 String.format(
                         Locale.ROOT,
                         "Your text has %,d tokens. That is too small to train a useful model from scratch, which needs %,d or more.",
                         tokens,
-                        enough),
+                        minTokens),
                 "For better results, start from a pretrained model (a 270 MB download that knows mainly English):",
-                "  " + steel() + " finetune " + OwnTextRecipe.PRETRAINED + " --data " + shown(dir.resolve("clean"))
-                        + " --out " + shown(dir.resolve("finetuned")),
+                "  " + steel() + " finetune " + OwnTextRecipe.PRETRAINED + " --data " + shellPath(dir.resolve("clean"))
+                        + " --out " + shellPath(dir.resolve("finetuned")),
                 "Or do the same step by step, with a recipe that you can edit:",
-                "  " + steel() + " pack --in " + shown(dir.resolve("clean")) + " --tokenizer "
+                "  " + steel() + " pack --in " + shellPath(dir.resolve("clean")) + " --tokenizer "
                         + OwnTextRecipe.PRETRAINED + " --block " + (OwnTextRecipe.PRETRAINED_SEQUENCE + 1) + " --out "
-                        + shown(dir.resolve("pretrained-shards")),
-                "  " + steel() + " train " + shown(dir.resolve("pretrained.yaml")) + " --dir " + run + " --workers 1",
+                        + shellPath(dir.resolve("pretrained-shards")),
+                "  " + steel() + " train " + shellPath(dir.resolve("pretrained.yaml")) + " --dir " + run + " --workers 1",
                 "  " + steel() + " generate --model " + run + " --prompt 'Your words'");
     }
 
     private String steel() {
-        return home.equals(present) ? "./steel" : shown(home.resolve("steel"));
+        return home.equals(workingDir) ? "./steel" : shellPath(home.resolve("steel"));
     }
 
     private static String quoted(String text) {
@@ -107,9 +107,9 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
     }
 
     /** Formats a path for the shell. It is relative if the working directory is the checkout and contains the path. */
-    private String shown(Path path) {
-        boolean below = home.equals(present) && path.startsWith(present);
-        String text = (below ? present.relativize(path) : path).toString();
+    private String shellPath(Path path) {
+        boolean relative = home.equals(workingDir) && path.startsWith(workingDir);
+        String text = (relative ? workingDir.relativize(path) : path).toString();
         return text.matches("[\\p{L}\\p{N}_./+@%=:,-]+") ? text : quoted(text);
     }
 }

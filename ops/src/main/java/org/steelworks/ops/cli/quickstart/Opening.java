@@ -40,7 +40,7 @@ record Opening(List<String> prompts, String question) {
     private static final Pattern MARKUP = Pattern.compile("[`$=_{}<>|\\\\]");
 
     /** The limit on both the documents read per file and the candidate prompts. */
-    private static final int LOOKED_AT = 10_000;
+    private static final int MAX_CANDIDATES = 10_000;
 
     /**
      * Prefers sentences to code and markup, prose to the answers of conversations, and held-out text to the rest.
@@ -75,9 +75,9 @@ record Opening(List<String> prompts, String question) {
             Found found = new Found();
             for (Path file : files) {
                 try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
-                    int left = LOOKED_AT;
-                    for (String line = lines.readLine(); line != null && left > 0; line = lines.readLine()) {
-                        left--;
+                    int remaining = MAX_CANDIDATES;
+                    for (String line = lines.readLine(); line != null && remaining > 0; line = lines.readLine()) {
+                        remaining--;
                         found.read(JSON.readTree(line).path("text").asText());
                     }
                 }
@@ -86,15 +86,15 @@ record Opening(List<String> prompts, String question) {
         }
 
         private void read(String text) {
-            Matcher answered = ANSWER.matcher(text);
-            if (answered.find()) {
-                Matcher asked = QUESTION.matcher(text);
-                question = question.isEmpty() && asked.find() ? asked.group(1).strip() : question;
-                add(answers, of(answered.group(1)));
+            Matcher answerMatch = ANSWER.matcher(text);
+            if (answerMatch.find()) {
+                Matcher questionMatch = QUESTION.matcher(text);
+                question = question.isEmpty() && questionMatch.find() ? questionMatch.group(1).strip() : question;
+                add(answers, of(answerMatch.group(1)));
                 return;
             }
             add(others, of(text));
-            if (sentences.size() == LOOKED_AT) {
+            if (sentences.size() == MAX_CANDIDATES) {
                 return;
             }
             for (String line : text.lines().map(String::strip).toList()) {
@@ -106,7 +106,7 @@ record Opening(List<String> prompts, String question) {
         }
 
         private static void add(Set<String> openings, String words) {
-            if (!words.isEmpty() && openings.size() < LOOKED_AT) {
+            if (!words.isEmpty() && openings.size() < MAX_CANDIDATES) {
                 openings.add(words);
             }
         }

@@ -30,22 +30,22 @@ final class OwnTextRecipe {
     private static final Pattern STEPS = Pattern.compile("(?m)^  steps: \\d+");
     private static final Pattern DECAY = Pattern.compile("decay_steps: \\d+");
 
-    private static final int SHORT = 64;
-    private static final int USUAL = 256;
+    private static final int SHORT_SEQUENCE = 64;
+    private static final int DEFAULT_SEQUENCE = 256;
     /** A text that would have fewer blocks than this gets short sequences. */
-    private static final int MANY_BLOCKS = 64;
+    private static final int MIN_BLOCKS = 64;
 
     private OwnTextRecipe() {}
 
     /** Returns the sequence length for a text of the given size. */
     static int sequence(long textTokens) {
-        return textTokens / USUAL >= MANY_BLOCKS ? USUAL : SHORT;
+        return textTokens / DEFAULT_SEQUENCE >= MIN_BLOCKS ? DEFAULT_SEQUENCE : SHORT_SEQUENCE;
     }
 
     /** Returns a vocabulary size at which each token occurs often enough in a text of the given size. */
     static int vocabulary(long textBytes) {
-        long wanted = Math.round(2.5 * Math.sqrt(textBytes) / 100) * 100;
-        return (int) Math.max(400, Math.min(16_000, wanted));
+        long target = Math.round(2.5 * Math.sqrt(textBytes) / 100) * 100;
+        return (int) Math.max(400, Math.min(16_000, target));
     }
 
     static ModelSpec model(ModelChoice.Size size, int vocabulary, int sequence) {
@@ -55,7 +55,7 @@ final class OwnTextRecipe {
                 .layers(size.layers())
                 .maxPositions(Math.max(512, 2 * sequence))
                 .heads(size.heads(), size.heads())
-                .feedForward(FeedForwardSpec.swiGlu(size.inner()))
+                .feedForward(FeedForwardSpec.swiGlu(size.intermediateSize()))
                 .tied(true)
                 .tokenIds(vocabulary - 3, vocabulary - 1)
                 .build();
@@ -127,7 +127,7 @@ final class OwnTextRecipe {
             ModelSpec model, ModelChoice choice, int workers, long seed, boolean validates, QuickstartDevice device) {
         // wider models need lower learning rates
         double rate = 3e-3 * 128 / model.hiddenSize();
-        long every = Math.max(10, choice.steps() / VALIDATIONS);
+        long interval = Math.max(10, choice.steps() / VALIDATIONS);
         return String.format(
                 Locale.ROOT,
                 """
@@ -169,8 +169,8 @@ final class OwnTextRecipe {
                 device.recipeKeys(),
                 seed,
                 model.vocabSize() - 3,
-                validates ? every : 0,
-                every,
+                validates ? interval : 0,
+                interval,
                 // a text that is read several times may have its lowest held-out loss at any checkpoint
                 choice.epochs() > 1 ? 4 * VALIDATIONS : VALIDATIONS / 2,
                 workers);

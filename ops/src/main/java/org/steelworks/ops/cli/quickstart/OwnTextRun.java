@@ -40,13 +40,13 @@ import org.steelworks.ops.run.plan.PaceProbe;
  * its shards. Stages that are already complete in the folder are skipped.
  */
 public final class OwnTextRun {
-    private static final String CLEANING = "steel-text-corrected";
+    private static final String CLEANING_RECIPE = "steel-text-corrected";
     /** Training gets this long even if the earlier stages have used the budget. */
-    private static final double LEAST_SECONDS = 15;
+    private static final double MIN_TRAINING_SECONDS = 15;
     /** Corrects the probe's speed, which omits the time that workers wait for each other. */
-    private static final double OPTIMISM = 1.35;
+    private static final double PROBE_CORRECTION = 1.35;
     /** Fewer tokens do not give a model that writes coherent text. */
-    private static final long ENOUGH_TOKENS = 10_000_000;
+    private static final long MIN_USEFUL_TOKENS = 10_000_000;
 
     private static final double TEMPERATURE = 0.8;
     private static final int TOP_K = 40;
@@ -76,7 +76,7 @@ public final class OwnTextRun {
     }
 
     /** Sets the device of a new recipe. */
-    OwnTextRun on(QuickstartDevice chosen) {
+    OwnTextRun withDevice(QuickstartDevice chosen) {
         device = chosen;
         return this;
     }
@@ -91,30 +91,30 @@ public final class OwnTextRun {
     private Path runStages(LocalNode node, long seed) throws Exception {
         // reserve the node's start-up time: it exceeds the JVM's start-up plus the work after training, even on a busy
         // machine
-        double finishing = stages.elapsed();
+        double finishSeconds = stages.elapsed();
         PrepareReport cleaned = stages.run(Stage.PREPARE, () -> clean(node));
-        tell(cleaned);
+        printReport(cleaned);
         List<Path> documents = cleaned.outputs().stream()
                 .map(PrepareReport.Output::file)
                 .filter(file -> cleaned.sets().stream().anyMatch(set -> file.equals(set.name() + ".jsonl")))
                 .map(file -> dir.resolve("clean").resolve(file))
                 .toList();
         ShardIndex index = tokenize(documents);
-        console.say(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
-        boolean small = index.tokens() < ENOUGH_TOKENS;
+        console.println(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
+        boolean small = index.tokens() < MIN_USEFUL_TOKENS;
         if (small) {
             OwnTextRecipe.writePretrained(dir, index.tokens());
-            console.say("  This text is too small to train a useful model from scratch. Start from a pretrained model"
+            console.println("  This text is too small to train a useful model from scratch. Start from a pretrained model"
                     + " instead: the commands are shown at the end.");
         }
-        Recipe planned = stages.run(Stage.CHOOSE, () -> recipe(index, finishing, seed));
+        Recipe planned = stages.run(Stage.CHOOSE, () -> recipe(index, finishSeconds, seed));
         Opening opening = Opening.of(Files.exists(heldOut()) ? List.of(heldOut()) : List.of(), documents);
         Sampling sampling = new Sampling(
                 TEMPERATURE, TOP_K, 1, 1, planned.training().train().seed());
         ModelCard card = new ModelCard(dir.getFileName().toString(), List.of("text of its maker"), List.of());
         String prompt = opening.prompts().get(0);
         FolderRun.Trained trained =
-                run.trainAndExport(planned, prompt, sampling, card, () -> train(node, planned, index, finishing));
+                run.trainAndExport(planned, prompt, sampling, card, () -> train(node, planned, index, finishSeconds));
         List<String> samples = run.samples(trained, opening.prompts(), sampling);
 
         ObjectNode summary = run.summary(cleaned, index, FolderRun.read(dir.resolve("recipe.yaml")), trained.sha256());
@@ -129,24 +129,24 @@ public final class OwnTextRun {
         Path file =
                 run.finish(summary.put("text_too_small", small), trained, samples, " on the training text", details);
         NextSteps next = NextSteps.of(dir, spec.workers());
-        next.afterOwnText(prompt, opening.question()).forEach(console::say);
+        next.afterOwnText(prompt, opening.question()).forEach(console::println);
         if (small) {
-            next.fromPretrained(index.tokens(), ENOUGH_TOKENS).forEach(console::say);
+            next.fromPretrained(index.tokens(), MIN_USEFUL_TOKENS).forEach(console::println);
         }
         return file;
     }
 
     /** Trains, and returns the step to export. */
-    private long train(LocalNode node, Recipe recipe, ShardIndex index, double finishing) throws Exception {
+    private long train(LocalNode node, Recipe recipe, ShardIndex index, double finishSeconds) throws Exception {
         TrainSpec train = recipe.training().train();
         RunRecord earlier = RunRecord.read(dir.resolve("run"));
         if (earlier.steps() < train.steps() && OwnTextRecipe.isRevisable(dir, train)) {
             long perStep = (long) train.globalBatch() * recipe.training().data().sequenceLength();
             // a resumed run counts the time of its earlier steps
             DoubleSupplier clock = () -> earlier.seconds() + stages.elapsed();
-            TimeRule rule = timeRule(clock.getAsDouble(), finishing, ModelChoice.mostSteps(index.tokens(), perStep));
+            TimeRule rule = timeRule(clock.getAsDouble(), finishSeconds, ModelChoice.maxSteps(index.tokens(), perStep));
             if (rule.budget() > spec.time().toSeconds()) {
-                console.say("  The time given by --minutes is nearly used up, so this run will take a little longer.");
+                console.println("  The time given by --minutes is nearly used up, so this run will take a little longer.");
             }
             new TimedTraining(dir, run, console, rule, clock).train(node, recipe);
         } else {
@@ -156,10 +156,10 @@ public final class OwnTextRun {
         return heldOutLoss().map(HeldOutLoss::step).orElse(last);
     }
 
-    private TimeRule timeRule(double now, double finishing, long mostSteps) {
-        TimeRule asked = new TimeRule((double) spec.time().toSeconds(), finishing, mostSteps);
-        double missing = Math.max(0, now + LEAST_SECONDS - asked.target());
-        return new TimeRule(asked.budget() + missing, finishing, mostSteps);
+    private TimeRule timeRule(double now, double finishSeconds, long maxSteps) {
+        TimeRule requested = new TimeRule((double) spec.time().toSeconds(), finishSeconds, maxSteps);
+        double missing = Math.max(0, now + MIN_TRAINING_SECONDS - requested.target());
+        return new TimeRule(requested.budget() + missing, finishSeconds, maxSteps);
     }
 
     private Optional<HeldOutLoss> heldOutLoss() throws IOException {
@@ -199,7 +199,7 @@ public final class OwnTextRun {
     }
 
     private PrepareReport clean(LocalNode node) throws IOException {
-        CleaningRecipe cleaning = CleaningRecipe.of(CLEANING).without(skippedOperators);
+        CleaningRecipe cleaning = CleaningRecipe.of(CLEANING_RECIPE).without(skippedOperators);
         PrepareSpec prepare = PrepareSpec.of(
                         InputNames.sets(spec.in(), RawFormat.AUTO, TextField.TEXT, spec.texts(), cleaning),
                         dir.resolve("clean"),
@@ -208,13 +208,13 @@ public final class OwnTextRun {
         return stages.clean(node, prepare);
     }
 
-    private void tell(PrepareReport cleaned) throws IOException {
-        cleaned.notes().forEach(note -> console.say("  " + note));
-        Optional<String> nothing = NothingKept.sentence(cleaned);
-        if (nothing.isPresent()) {
-            throw new IOException(nothing.get());
+    private void printReport(PrepareReport cleaned) throws IOException {
+        cleaned.notes().forEach(note -> console.println("  " + note));
+        Optional<String> emptyResultMessage = NothingKept.explain(cleaned);
+        if (emptyResultMessage.isPresent()) {
+            throw new IOException(emptyResultMessage.get());
         }
-        console.say(String.format(
+        console.println(String.format(
                 Locale.ROOT,
                 "  kept %,d of %,d documents, %,d bad record%s in quarantine; see %s",
                 cleaned.total().kept(),
@@ -223,11 +223,11 @@ public final class OwnTextRun {
                 cleaned.total().quarantined() == 1 ? "" : "s",
                 dir.resolve("clean/report.html")));
         if (cleaned.dropped() > 0) {
-            console.say("  dropped most: " + DropCounts.most(cleaned));
+            console.println("  dropped most: " + DropCounts.formatLargest(cleaned));
         }
         cleaned.text()
                 .warning(option -> "start again in a new --dir with " + option)
-                .forEach(line -> console.say("  " + line));
+                .forEach(line -> console.println("  " + line));
     }
 
     private Path tokenizer(List<Path> documents) throws IOException {
@@ -239,10 +239,10 @@ public final class OwnTextRun {
         for (Path file : documents) {
             bytes += Files.size(file);
         }
-        int wanted = OwnTextRecipe.vocabulary(bytes);
+        int vocabularySize = OwnTextRecipe.vocabulary(bytes);
         TokenizerTraining.Outcome outcome = TokenizerTraining.run(
                 new TokenizerTraining.Spec(
-                        documents, tokenizer, wanted, 2, Runtime.getRuntime().availableProcessors()),
+                        documents, tokenizer, vocabularySize, 2, Runtime.getRuntime().availableProcessors()),
                 new TokenizerTraining.Progress() {
                     @Override
                     public void reading(long done, long total) {
@@ -257,7 +257,7 @@ public final class OwnTextRun {
                                 new FittedLine().add(tokens + " tokens"));
                     }
                 });
-        console.say(String.format(
+        console.println(String.format(
                 Locale.ROOT,
                 "  Tokenizer: %,d tokens, trained on %.2f MB of text",
                 outcome.tokens(),
@@ -266,16 +266,16 @@ public final class OwnTextRun {
     }
 
     /** The recipe of the folder, or a new one for the text, this machine and the time that is left. */
-    private Recipe recipe(ShardIndex index, double finishing, long seed) throws IOException {
+    private Recipe recipe(ShardIndex index, double finishSeconds, long seed) throws IOException {
         Path file = dir.resolve("recipe.yaml");
         if (!Files.exists(file)) {
             int sequence = index.blockLength() - 1;
             double now = stages.elapsed();
-            double left = timeRule(now, finishing, Long.MAX_VALUE).target() - now;
-            ModelChoice choice = ModelChoice.of(index.tokens(), left, sequence, size -> pace(index, size));
+            double secondsLeft = timeRule(now, finishSeconds, Long.MAX_VALUE).target() - now;
+            ModelChoice choice = ModelChoice.of(index.tokens(), secondsLeft, sequence, size -> tokensPerSecond(index, size));
             ModelSpec model = OwnTextRecipe.model(choice.size(), index.vocabularySize(), sequence);
             OwnTextRecipe.write(dir, model, choice, spec.workers(), seed, device);
-            choice.reasons(ParameterTable.of(model).elements()).forEach(reason -> console.say("  " + reason));
+            choice.reasons(ParameterTable.of(model).elements()).forEach(reason -> console.println("  " + reason));
         }
         return FolderRun.read(file);
     }
@@ -291,20 +291,20 @@ public final class OwnTextRun {
     }
 
     /** Tokens per second; 0 for a size that does not fit the GPU. */
-    private double pace(ShardIndex index, ModelChoice.Size size) {
+    private double tokensPerSecond(ShardIndex index, ModelChoice.Size size) {
         try {
             // use a separate folder, so that a resume after an interruption here does not pick up the one-step probe
             // recipe
-            Path aside = Files.createDirectories(dir.resolve("node/pace"));
+            Path probeDir = Files.createDirectories(dir.resolve("node/pace"));
             if (!size.equals(ModelChoice.SIZES.get(0))
-                    && !device.fits(oneStep(aside, index, size, ModelChoice.MOST_MICRO_BATCH))) {
+                    && !device.fits(oneStep(probeDir, index, size, ModelChoice.MAX_MICRO_BATCH))) {
                 return 0;
             }
-            RunSpec.Training probe = oneStep(aside, index, size, 1);
+            RunSpec.Training probe = oneStep(probeDir, index, size, 1);
             return new PaceProbe(probe, Workload.full(probe))
                             .plan(Layout.local(spec.workers()), null)
                             .tokensPerSecond()
-                    / OPTIMISM;
+                    / PROBE_CORRECTION;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -19,7 +19,7 @@ import org.steelworks.data.read.unit.TextFiles;
  */
 public record OwnTextSpec(
         List<Path> in, TextFiles texts, Path dir, Duration time, int workers, boolean resume, int port, Long seed) {
-    private static final int A_WEEK = 7 * 24 * 60;
+    private static final int MAX_MINUTES = 7 * 24 * 60;
 
     public OwnTextSpec {
         in = List.copyOf(in);
@@ -31,8 +31,8 @@ public record OwnTextSpec(
 
     /** The time budget for a value of {@code --minutes}. */
     static Duration minutes(int minutes) {
-        if (minutes < 1 || minutes > A_WEEK) {
-            throw new IllegalArgumentException("--minutes is " + minutes + ", must be 1 to " + A_WEEK + " (a week)");
+        if (minutes < 1 || minutes > MAX_MINUTES) {
+            throw new IllegalArgumentException("--minutes is " + minutes + ", must be 1 to " + MAX_MINUTES + " (a week)");
         }
         return Duration.ofMinutes(minutes);
     }

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
                 + " text within a time budget.",
         mixinStandardHelpOptions = true)
 public final class QuickstartCommand implements Callable<Integer> {
-    private static final int USUAL_MINUTES = 10;
+    private static final int DEFAULT_MINUTES = 10;
 
     @Spec
     private CommandSpec spec;
@@ -50,7 +50,7 @@ public final class QuickstartCommand implements Callable<Integer> {
             names = "--minutes",
             paramLabel = "M",
             description = "With --in: time budget in minutes, of which 85 to 100 percent is used (default: "
-                    + USUAL_MINUTES + ").")
+                    + DEFAULT_MINUTES + ").")
     private Integer minutes;
 
     @Mixin
@@ -101,20 +101,20 @@ public final class QuickstartCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         try (StatusLine status = Invocation.of(spec).status()) {
             if (in == null) {
-                bundled(new Screen(status));
+                runBundled(new Screen(status));
             } else {
-                own(new Screen(status));
+                runOnOwnText(new Screen(status));
             }
-        } catch (EndSignals.EndAsked asked) {
+        } catch (EndSignals.EndAsked interruption) {
             spec.commandLine().getErr().println("Interrupted; continue with --resume");
-            return asked.exitCode();
+            return interruption.exitCode();
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
         }
         return 0;
     }
 
-    private void bundled(QuickstartConsole console) throws Exception {
+    private void runBundled(QuickstartConsole console) throws Exception {
         if (!skippedOperators.isEmpty()) {
             throw new IllegalArgumentException(DroppedText.OPTION + " requires --in: it applies only to your own text");
         }
@@ -124,13 +124,13 @@ public final class QuickstartCommand implements Callable<Integer> {
         Path folder = dir == null ? Path.of("quickstart") : dir;
         List<GpuBudget> gpus = gpus(folder);
         // a second worker would get the second card, which may be of another kind
-        int usual = gpus.size() == 1 && CudaDevices.here().names().size() > 1 ? 1 : 2;
+        int defaultWorkers = gpus.size() == 1 && CudaDevices.detect().names().size() > 1 ? 1 : 2;
         QuickstartSpec run = new QuickstartSpec(
-                folder, workers == null ? usual : workers, kills == null ? 1 : kills, resume, port, seed);
-        new QuickstartRun(run, console).on(share(gpus, run.workers(), console)).run();
+                folder, workers == null ? defaultWorkers : workers, kills == null ? 1 : kills, resume, port, seed);
+        new QuickstartRun(run, console).withDevice(share(gpus, run.workers(), console)).run();
     }
 
-    private void own(QuickstartConsole console) throws Exception {
+    private void runOnOwnText(QuickstartConsole console) throws Exception {
         if (kills != null && kills != 0) {
             throw new IllegalArgumentException(
                     "--kills cannot be combined with --in: it applies only to the bundled quickstart");
@@ -143,18 +143,18 @@ public final class QuickstartCommand implements Callable<Integer> {
         }
         Path folder = dir == null ? Path.of("my-model") : dir;
         List<GpuBudget> gpus = gpus(folder);
-        int processors = gpus.isEmpty() ? Runtime.getRuntime().availableProcessors() : gpus.size();
+        int devices = gpus.isEmpty() ? Runtime.getRuntime().availableProcessors() : gpus.size();
         OwnTextSpec run = new OwnTextSpec(
                 in,
                 texts.read(),
                 folder,
-                OwnTextSpec.minutes(minutes == null ? USUAL_MINUTES : minutes),
-                workers == null ? Math.min(8, processors) : workers,
+                OwnTextSpec.minutes(minutes == null ? DEFAULT_MINUTES : minutes),
+                workers == null ? Math.min(8, devices) : workers,
                 resume,
                 port,
                 seed);
         new OwnTextRun(run, console)
-                .on(share(gpus, run.workers(), console))
+                .withDevice(share(gpus, run.workers(), console))
                 .skipping(skippedOperators)
                 .run();
     }
@@ -163,14 +163,14 @@ public final class QuickstartCommand implements Callable<Integer> {
     private List<GpuBudget> gpus(Path folder) throws IOException {
         Path recipe = folder.resolve("recipe.yaml");
         return DeviceChoice.gpus(
-                Files.exists(recipe) ? Optional.of(device.requireSame(recipe, "--dir")) : device.asked(),
+                Files.exists(recipe) ? Optional.of(device.requireSame(recipe, "--dir")) : device.requested(),
                 spec.commandLine().getErr()::println);
     }
 
     private static QuickstartDevice share(List<GpuBudget> gpus, int workers, QuickstartConsole console) {
         QuickstartDevice chosen = QuickstartDevice.of(gpus, workers);
         if (!gpus.isEmpty()) {
-            console.say(DeviceChoice.describe(Math.min(workers, gpus.size()), gpus.get(0), chosen.precision()));
+            console.println(DeviceChoice.describe(Math.min(workers, gpus.size()), gpus.get(0), chosen.precision()));
         }
         return chosen;
     }
@@ -183,13 +183,13 @@ public final class QuickstartCommand implements Callable<Integer> {
         }
 
         @Override
-        public void starts(Path node) {
-            NodeLog.into(node);
+        public void onNodeStarting(Path node) {
+            NodeLog.redirectTo(node);
         }
 
         @Override
-        public void say(String line) {
-            status.say(line);
+        public void println(String line) {
+            status.println(line);
         }
 
         @Override

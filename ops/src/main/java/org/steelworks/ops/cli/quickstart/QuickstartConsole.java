@@ -6,10 +6,10 @@ import org.steelworks.ops.cli.console.FittedLine;
 /** Receives the output of a running quickstart. */
 public interface QuickstartConsole {
     /** Called just before the embedded node starts in the given folder. */
-    default void starts(Path node) {}
+    default void onNodeStarting(Path node) {}
 
     /** Prints a permanent line. */
-    void say(String line);
+    void println(String line);
 
     /** Reports the current stage's progress, from 0 to 1. A terminal redraws it in place. */
     void progress(String stage, double share, FittedLine detail);

@@ -16,26 +16,26 @@ record QuickstartDevice(GpuBudget gpu) {
     static final QuickstartDevice CPU = new QuickstartDevice(null);
 
     /** Enough for the bundled model, and for the smallest model that is trained on a user's text. */
-    private static final long LEAST_BYTES = 256L << 20;
+    private static final long MIN_BYTES = 256L << 20;
 
     /**
      * @param gpus the GPUs, assigned to the workers round-robin
      * @throws DeviceMissingException if a GPU has too little free memory
      */
     static QuickstartDevice of(List<GpuBudget> gpus, int workers) {
-        GpuBudget least = null;
+        GpuBudget smallest = null;
         for (int i = 0; i < Math.min(workers, gpus.size()); i++) {
             GpuBudget share = gpus.get(i).forWorkers((workers - i + gpus.size() - 1) / gpus.size());
-            if (share.usableBytes() < LEAST_BYTES) {
+            if (share.usableBytes() < MIN_BYTES) {
                 throw new DeviceMissingException(
-                        "a worker needs " + GpuBudget.size(LEAST_BYTES) + " of GPU memory, and GPU " + i + " has "
+                        "a worker needs " + GpuBudget.size(MIN_BYTES) + " of GPU memory, and GPU " + i + " has "
                                 + GpuBudget.size(share.usableBytes())
                                 + " left for it: stop the other programs on the GPU (nvidia-smi lists them), or give "
                                 + (workers > 1 ? "fewer --workers or " : "") + "--device cpu");
             }
-            least = least == null || share.freeBytes() < least.freeBytes() ? share : least;
+            smallest = smallest == null || share.freeBytes() < smallest.freeBytes() ? share : smallest;
         }
-        return new QuickstartDevice(least);
+        return new QuickstartDevice(smallest);
     }
 
     TrainSpec.Precision precision() {

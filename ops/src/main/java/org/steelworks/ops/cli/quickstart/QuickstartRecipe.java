@@ -26,7 +26,7 @@ final class QuickstartRecipe {
     static final int STEPS = 800;
     private static final int BATCH = 16;
     /** Lets a run resume in a new chapter if its folder comes from another machine or build. */
-    private static final String MACHINES = "other_machines: chapter";
+    private static final String OTHER_MACHINES_SETTING = "other_machines: chapter";
 
     private QuickstartRecipe() {}
 
@@ -53,7 +53,7 @@ final class QuickstartRecipe {
         Path recipe = dir.resolve("recipe.yaml");
         String text;
         if (Files.exists(recipe)) {
-            text = of(workers, Files.readString(recipe));
+            text = updateExisting(workers, Files.readString(recipe));
         } else {
             Files.writeString(
                     dir.resolve("config.json"),
@@ -63,11 +63,11 @@ final class QuickstartRecipe {
         return Disk.replace(recipe, text);
     }
 
-    private static String of(int workers, String recipe) {
+    private static String updateExisting(int workers, String recipe) {
         Matcher config = Pattern.compile("(?m)^  config: (/.*/)config\\.json$").matcher(recipe);
         String relative = config.find() ? recipe.replace(config.group(1), "") : recipe;
         return relative.replaceFirst("workers: \\{min: \\d+, max: \\d+\\}", workers(workers))
-                .replace("threads_per_worker: 1}", "threads_per_worker: 1, " + MACHINES + "}");
+                .replace("threads_per_worker: 1}", "threads_per_worker: 1, " + OTHER_MACHINES_SETTING + "}");
     }
 
     private static String workers(int workers) {
@@ -104,6 +104,6 @@ final class QuickstartRecipe {
                         seed,
                         index.vocabularySize() - 3,
                         workers(workers),
-                        MACHINES);
+                        OTHER_MACHINES_SETTING);
     }
 }

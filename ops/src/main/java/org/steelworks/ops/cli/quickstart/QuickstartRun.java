@@ -64,7 +64,7 @@ public final class QuickstartRun {
     }
 
     /** Sets the device of a new recipe. */
-    QuickstartRun on(QuickstartDevice chosen) {
+    QuickstartRun withDevice(QuickstartDevice chosen) {
         device = chosen;
         return this;
     }
@@ -77,12 +77,12 @@ public final class QuickstartRun {
     }
 
     private Path runStages(LocalNode node, long seed) throws Exception {
-        PrepareReport cleaned = texts(node);
-        console.say("  kept " + cleaned.total().kept() + " of "
+        PrepareReport cleaned = prepareCorpus(node);
+        console.println("  kept " + cleaned.total().kept() + " of "
                 + cleaned.total().documents() + " documents, "
                 + cleaned.total().quarantined() + " bad records in quarantine");
         ShardIndex index = stages.run(Stage.PACK, this::pack);
-        console.say(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
+        console.println(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
         Recipe recipe =
                 FolderRun.read(QuickstartRecipe.inFolder(dir, index, spec.workers(), spec.steps(), seed, device));
         ModelCard card = new ModelCard("Steelworks quickstart", List.of("the bundled corpus"), List.of());
@@ -92,7 +92,7 @@ public final class QuickstartRun {
         ScoreReport scores =
                 stages.run(Stage.EVALUATE, () -> evaluate(model, trained.device(), dir.resolve("corpus/exam")));
         List<String> samples = run.samples(trained, List.of(PROMPT), Sampling.GREEDY);
-        Interview interview = stages.run(
+        Interview quiz = stages.run(
                 Stage.ASK,
                 () -> Interview.of(
                         LanguageModel.load(model, null, trained.device()),
@@ -106,10 +106,10 @@ public final class QuickstartRun {
         scores.headline().forEach(eval::put);
         eval.put("chance", CHANCE);
         summary.putObject("questions")
-                .put("asked", interview.asked())
-                .put("right", interview.right())
-                .put("known", interview.known());
-        summary.put("answer", interview.example());
+                .put("asked", quiz.questionCount())
+                .put("right", quiz.correct())
+                .put("known", quiz.firstCorrectQuestion());
+        summary.put("answer", quiz.example());
         Path file = run.finish(
                 summary,
                 trained,
@@ -120,8 +120,8 @@ public final class QuickstartRun {
                         100 * eval.path("cmmlu").asDouble(),
                         100 * CHANCE),
                 List.of(
-                        "Asked:   " + interview.example(),
-                        "         " + interview.right() + " of " + interview.asked()
+                        "Asked:   " + quiz.example(),
+                        "         " + quiz.correct() + " of " + quiz.questionCount()
                                 + " answers to questions like this one name the correct category",
                         "         The questions and the benchmark ask for facts from the training text. They test recall, not general knowledge.",
                         "Weights: sha256 " + trained.sha256()));
@@ -129,8 +129,8 @@ public final class QuickstartRun {
                 .lines(
                         summary.path("questions").path("known").asText(),
                         recipe.training().train().seed(),
-                        trained.device().isGpu() || !GpuSetup.here().ready() ? "" : " --device cpu")
-                .forEach(console::say);
+                        trained.device().isGpu() || !GpuSetup.detect().ready() ? "" : " --device cpu")
+                .forEach(console::println);
         return file;
     }
 
@@ -138,7 +138,7 @@ public final class QuickstartRun {
      * Generates and cleans the corpus. Keeps a corpus that is already packed, because another build may have generated
      * different text.
      */
-    private PrepareReport texts(LocalNode node) throws Exception {
+    private PrepareReport prepareCorpus(LocalNode node) throws Exception {
         if (Files.exists(dir.resolve("shards").resolve(ShardIndex.FILE))) {
             Optional<PrepareReport> earlier = ReportFile.read(dir.resolve("clean"));
             if (earlier.isPresent()) {
@@ -146,7 +146,7 @@ public final class QuickstartRun {
             }
         }
         QuickstartCorpus.Written raw = stages.run(Stage.CORPUS, () -> corpus(dir.resolve("corpus")));
-        console.say("  " + raw.records() + " raw records in " + raw.files().size() + " files, including noisy ones");
+        console.println("  " + raw.records() + " raw records in " + raw.files().size() + " files, including noisy ones");
         return stages.run(Stage.PREPARE, () -> prepare(node, raw.raw()));
     }
 
@@ -186,18 +186,18 @@ public final class QuickstartRun {
         return stages.pack(inputs, "shards", QuickstartRecipe.SEQUENCE + 1);
     }
 
-    private ScoreReport evaluate(Path model, ModelDevice on, Path exam) throws IOException {
+    private ScoreReport evaluate(Path model, ModelDevice modelDevice, Path benchmark) throws IOException {
         // the corpus covers only a few of the benchmark's subjects
         EvalSpec eval = new EvalSpec(
                 model,
                 null,
                 List.of(EvalTask.CMMLU),
-                exam,
+                benchmark,
                 dir.resolve("eval"),
                 EvalSpec.ALL,
                 0,
                 null,
-                on,
+                modelDevice,
                 new PromptOptions(false, false, true));
         return EvalRun.run(
                 eval,

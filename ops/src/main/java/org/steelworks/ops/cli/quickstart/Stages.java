@@ -53,7 +53,7 @@ final class Stages {
         long fromNs = System.nanoTime();
         T result = work.run();
         seconds.put(stage, (System.nanoTime() - fromNs) / 1e9);
-        console.say(String.format(Locale.ROOT, "%s: done in %.1f s", stage.title(), seconds.get(stage)));
+        console.println(String.format(Locale.ROOT, "%s: done in %.1f s", stage.title(), seconds.get(stage)));
         return result;
     }
 
@@ -67,7 +67,7 @@ final class Stages {
                 prepare,
                 node.system(),
                 ProgressListener.of(
-                        console::say,
+                        console::println,
                         progress -> console.progress(
                                 Stage.PREPARE.title(),
                                 share(progress.bytesDone(), progress.bytesTotal()),
@@ -109,13 +109,13 @@ final class Stages {
     /**
      * Exports to {@code model}, unless that is done.
      *
-     * @param draws whether the exported model samples by default instead of decoding greedily
+     * @param doSample whether the exported model samples by default instead of decoding greedily
      */
-    Path export(CheckpointFolder checkpoint, ModelCard card, boolean draws) throws IOException {
+    Path export(CheckpointFolder checkpoint, ModelCard card, boolean doSample) throws IOException {
         Path model = dir.resolve("model");
         if (!Files.exists(model.resolve("config.json"))) {
             ModelExport.Settings settings = new ModelExport.Settings(
-                    DType.F32, ModelExport.DEFAULT_SHARD_BYTES, dir.resolve("tokenizer"), card, draws);
+                    DType.F32, ModelExport.DEFAULT_SHARD_BYTES, dir.resolve("tokenizer"), card, doSample);
             new ModelExport(settings).export(checkpoint, model);
         }
         return model;
@@ -124,14 +124,14 @@ final class Stages {
     /** Returns each prompt with the model's continuation, and closes the model. */
     static List<String> samples(LanguageModel model, List<String> prompts, Sampling sampling) throws IOException {
         try (model) {
-            TextGenerator writer = new TextGenerator(model);
+            TextGenerator generator = new TextGenerator(model);
             List<String> samples = new ArrayList<>();
             for (String prompt : prompts) {
                 // with one seed, all samples would draw the same random numbers
-                Sampling own = sampling.withSeed(sampling.seed() + samples.size());
-                TextGenerator.Settings settings = new TextGenerator.Settings(SAMPLE_TOKENS, own, writer.usualStops());
+                Sampling promptSampling = sampling.withSeed(sampling.seed() + samples.size());
+                TextGenerator.Settings settings = new TextGenerator.Settings(SAMPLE_TOKENS, promptSampling, generator.defaultStops());
                 samples.add(prompt
-                        + writer.complete(prompt, settings, piece -> {}, () -> false)
+                        + generator.complete(prompt, settings, piece -> {}, () -> false)
                                 .text());
             }
             return samples;
@@ -145,7 +145,7 @@ final class Stages {
     /** Writes {@code summary.json} with the times of the stages. */
     Path write(ObjectNode summary) throws IOException {
         ObjectNode times = summary.putObject("seconds");
-        seconds.forEach((stage, took) -> times.put(stage.key(), took));
+        seconds.forEach((stage, duration) -> times.put(stage.key(), duration));
         times.put("total", elapsed());
         return Disk.replace(dir.resolve("summary.json"), summary.toPrettyString() + "\n");
     }

@@ -10,13 +10,13 @@ import org.steelworks.gpu.optim.LearningRateSchedule;
  *
  * @param budget seconds for the whole command
  * @param finishing estimated seconds for everything after training
- * @param mostSteps the maximum number of steps
+ * @param maxSteps the maximum number of steps
  */
-record TimeRule(double budget, double finishing, long mostSteps) {
+record TimeRule(double budget, double finishing, long maxSteps) {
     /** Limits of the time that is reserved for the work after training, as shares of the budget. */
-    private static final double LEAST_RESERVE = 0.03;
+    private static final double MIN_RESERVE = 0.03;
 
-    private static final double MOST_RESERVE = 0.10;
+    private static final double MAX_RESERVE = 0.10;
     /** The target is this share of the budget before the deadline, so that a slower decay can still finish. */
     private static final double MARGIN = 0.04;
     /** Training may end this share of the budget before or after its target. */
@@ -41,7 +41,7 @@ record TimeRule(double budget, double finishing, long mostSteps) {
 
     /** The time at which training stops, even if steps are left. */
     double deadline() {
-        return budget - Math.max(LEAST_RESERVE * budget, Math.min(MOST_RESERVE * budget, finishing));
+        return budget - Math.max(MIN_RESERVE * budget, Math.min(MAX_RESERVE * budget, finishing));
     }
 
     /** The time at which training should end. */
@@ -50,30 +50,30 @@ record TimeRule(double budget, double finishing, long mostSteps) {
     }
 
     /** Whether the run must stop now, because the step in progress would end after the deadline. */
-    boolean timeIsUp(Position at) {
-        return at.now() + (Double.isNaN(at.stepSeconds()) ? 0 : at.stepSeconds()) >= deadline();
+    boolean timeIsUp(Position position) {
+        return position.now() + (Double.isNaN(position.stepSeconds()) ? 0 : position.stepSeconds()) >= deadline();
     }
 
     /**
      * Returns the step count that the run should have. Keeps the recipe's count if it fits the time or can no longer
      * change.
      */
-    long steps(Position at) {
-        long least = leastSteps(at);
-        double end = at.now() + (at.steps() - at.step()) * at.stepSeconds();
-        if (Double.isNaN(end) || least >= at.steps() || Math.abs(end - target()) <= TOLERANCE * budget) {
-            return at.steps();
+    long steps(Position position) {
+        long minimum = minSteps(position);
+        double end = position.now() + (position.steps() - position.step()) * position.stepSeconds();
+        if (Double.isNaN(end) || minimum >= position.steps() || Math.abs(end - target()) <= TOLERANCE * budget) {
+            return position.steps();
         }
-        long fitting = at.step() + (long) ((target() - at.now()) / at.stepSeconds());
-        long wanted = Math.max(least, Math.min(mostSteps, fitting));
-        long fewer = Math.min(wanted, at.steps());
-        boolean large = Math.max(wanted, at.steps()) > LARGE_ERROR * fewer && at.now() >= EARLY * budget;
-        return large || at.step() >= LATE * fewer ? wanted : at.steps();
+        long fitting = position.step() + (long) ((target() - position.now()) / position.stepSeconds());
+        long revised = Math.max(minimum, Math.min(maxSteps, fitting));
+        long fewer = Math.min(revised, position.steps());
+        boolean large = Math.max(revised, position.steps()) > LARGE_ERROR * fewer && position.now() >= EARLY * budget;
+        return large || position.step() >= LATE * fewer ? revised : position.steps();
     }
 
     /** Returns the smallest step count whose decay starts after the completed steps. */
-    private static long leastSteps(Position at) {
-        double stable = Math.max(0, at.step() - at.warmup());
-        return at.warmup() + (long) Math.ceil(stable / LearningRateSchedule.STABLE_SHARE) + 1;
+    private static long minSteps(Position position) {
+        double stable = Math.max(0, position.step() - position.warmup());
+        return position.warmup() + (long) Math.ceil(stable / LearningRateSchedule.STABLE_FRACTION) + 1;
     }
 }

@@ -22,10 +22,10 @@ import org.steelworks.ops.run.files.FolderRecipe;
  * count, it stops the job, corrects the recipe, and resumes the run in a new job.
  */
 final class TimedTraining {
-    /** The speed is measured over at least this many seconds and {@link #LEAST_STEPS} steps. */
-    private static final double LEAST_SECONDS = 3;
+    /** The speed is measured over at least this many seconds and {@link #MIN_STEPS} steps. */
+    private static final double MIN_SECONDS = 3;
 
-    private static final int LEAST_STEPS = 3;
+    private static final int MIN_STEPS = 3;
     /** The window for measuring the speed, as a fraction of the budget. */
     private static final double WINDOW = 0.1;
 
@@ -49,20 +49,20 @@ final class TimedTraining {
         Recipe recipe = first;
         while (true) {
             Watch watch = new Watch(node, recipe.training().train());
-            JobView end = run.job(node, recipe, watch);
-            if (end.state() != JobState.STOPPED || !watch.stopped) {
-                run.requireSuccess(end);
+            JobView finalStatus = run.job(node, recipe, watch);
+            if (finalStatus.state() != JobState.STOPPED || !watch.stopped) {
+                run.requireSuccess(finalStatus);
                 return;
             }
             long done = FolderRecipe.steps(dir.resolve("run"));
             if (watch.timeIsUp(done)) {
-                console.say(String.format(Locale.ROOT, "  step %,d: the time is up", done));
+                console.println(String.format(Locale.ROOT, "  step %,d: the time is up", done));
                 revise(done, watch.train.steps());
                 return;
             }
-            long steps = rule.steps(watch.at(done));
+            long steps = rule.steps(watch.positionAt(done));
             if (steps != watch.train.steps()) {
-                console.say(String.format(
+                console.println(String.format(
                         Locale.ROOT, "  step %,d: at the measured speed, %,d steps fit the time", done, steps));
                 recipe = revise(steps, steps);
             }
@@ -81,7 +81,7 @@ final class TimedTraining {
     private final class Watch implements JobFollower.Listener {
         private final LocalNode node;
         private final TrainSpec train;
-        private final TrainingStage shown;
+        private final TrainingStage display;
         private final Deque<Mark> marks = new ArrayDeque<>();
         private long step;
         private boolean stopped;
@@ -89,29 +89,29 @@ final class TimedTraining {
         Watch(LocalNode node, TrainSpec train) {
             this.node = node;
             this.train = train;
-            this.shown = new TrainingStage(node::killWorker, console, train.steps(), new KillPlan(List.of()));
+            this.display = new TrainingStage(node::killWorker, console, train.steps(), new KillPlan(List.of()));
         }
 
         @Override
         public void earlier(JsonNode metrics) {
-            shown.earlier(metrics);
+            display.earlier(metrics);
         }
 
         @Override
         public void step(JsonNode metrics) {
-            shown.step(metrics);
+            display.step(metrics);
             step = metrics.path("step").asLong();
             double now = clock.getAsDouble();
             marks.add(new Mark(step, now));
-            double window = Math.max(2 * LEAST_SECONDS, WINDOW * rule.budget());
-            while (marks.size() > 2 * LEAST_STEPS && now - marks.getFirst().seconds() > window) {
+            double window = Math.max(2 * MIN_SECONDS, WINDOW * rule.budget());
+            while (marks.size() > 2 * MIN_STEPS && now - marks.getFirst().seconds() > window) {
                 marks.removeFirst();
             }
         }
 
         @Override
         public void event(JsonNode event) {
-            shown.event(event);
+            display.event(event);
         }
 
         @Override
@@ -119,7 +119,7 @@ final class TimedTraining {
             if (stopped || marks.isEmpty() || job.state().ended()) {
                 return;
             }
-            if (timeIsUp(step) || rule.steps(at(step)) != train.steps()) {
+            if (timeIsUp(step) || rule.steps(positionAt(step)) != train.steps()) {
                 stopped = true;
                 node.ask(replyTo -> new JobScheduler.Stop(job.id(), replyTo));
             }
@@ -127,17 +127,17 @@ final class TimedTraining {
 
         /** A run is not cut short before its first validation, so that it has a held-out loss. */
         boolean timeIsUp(long done) {
-            return rule.timeIsUp(at(done)) && done >= train.validateEvery() && done < train.steps();
+            return rule.timeIsUp(positionAt(done)) && done >= train.validateEvery() && done < train.steps();
         }
 
-        TimeRule.Position at(long done) {
+        TimeRule.Position positionAt(long done) {
             long steps = marks.getLast().step() - marks.getFirst().step();
             double seconds = marks.getLast().seconds() - marks.getFirst().seconds();
             return new TimeRule.Position(
                     done,
                     train.steps(),
                     train.schedule().warmupSteps(),
-                    steps >= LEAST_STEPS && seconds >= LEAST_SECONDS ? seconds / steps : Double.NaN,
+                    steps >= MIN_STEPS && seconds >= MIN_SECONDS ? seconds / steps : Double.NaN,
                     clock.getAsDouble());
         }
     }

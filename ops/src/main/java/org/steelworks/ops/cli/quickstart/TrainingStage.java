@@ -23,10 +23,10 @@ final class TrainingStage implements JobFollower.Listener {
     private final QuickstartConsole console;
     private final long steps;
     private final Deque<KillPlan.Kill> pending;
-    private final Set<Integer> present = new HashSet<>();
+    private final Set<Integer> joinedSlots = new HashSet<>();
     private final List<Double> losses = new ArrayList<>();
     private final Eta eta = new Eta();
-    private boolean began;
+    private boolean started;
 
     /**
      * @param steps the run's total steps
@@ -46,10 +46,10 @@ final class TrainingStage implements JobFollower.Listener {
 
     @Override
     public void step(JsonNode metrics) {
-        began = true;
+        started = true;
         long step = metrics.path("step").asLong();
         losses.add(metrics.path("loss").asDouble());
-        eta.took(metrics.path("seconds").asDouble());
+        eta.recordStep(metrics.path("seconds").asDouble());
         console.progress(
                 Stage.TRAIN.title(),
                 (double) step / steps,
@@ -64,13 +64,13 @@ final class TrainingStage implements JobFollower.Listener {
                                         Math.round(metrics.path("tokens_per_second")
                                                 .asDouble())),
                                 1)
-                        .add("left " + Eta.text(eta.left(steps - step))));
+                        .add("left " + Eta.text(eta.secondsLeft(steps - step))));
         KillPlan.Kill next = pending.peek();
-        if (next != null && next.step() <= step && step < steps && present.contains(next.slot())) {
+        if (next != null && next.step() <= step && step < steps && joinedSlots.contains(next.slot())) {
             pending.poll();
             if (killer.test(next.slot())) {
-                present.remove(next.slot());
-                console.say("  step " + step + ": killed worker w" + next.slot() + " (kill -9), as you asked");
+                joinedSlots.remove(next.slot());
+                console.println("  step " + step + ": killed worker w" + next.slot() + " (kill -9), as you asked");
             }
         }
     }
@@ -80,23 +80,23 @@ final class TrainingStage implements JobFollower.Listener {
         String worker = event.path("worker").asText("");
         switch (event.path("type").asText()) {
             case "recovered" ->
-                console.say(String.format(
+                console.println(String.format(
                         Locale.ROOT,
                         "  step %d: recovered in %.2f s; the result is unaffected",
                         event.path("step").asLong(),
                         event.path("recovery_seconds").asDouble()));
             case "joined" -> {
-                present.add(slot(worker));
-                if (began) {
-                    console.say("  worker " + worker + " has restarted and rejoins the run");
+                joinedSlots.add(slot(worker));
+                if (started) {
+                    console.println("  worker " + worker + " has restarted and rejoins the run");
                 }
             }
-            case "lost" -> present.remove(slot(worker));
+            case "lost" -> joinedSlots.remove(slot(worker));
             case "expelled", "overdue", "non_finite", "differs", "failed" -> {
                 if (event.path("type").asText().equals("expelled")) {
-                    present.remove(slot(worker));
+                    joinedSlots.remove(slot(worker));
                 }
-                console.say("  " + event.path("type").asText() + " " + worker + ": "
+                console.println("  " + event.path("type").asText() + " " + worker + ": "
                         + event.path("reason").asText());
             }
             default -> {}

@@ -3,7 +3,7 @@ package org.steelworks.ops.cli.recipe;
 /**
  * A warning about a recipe.
  *
- * @param what the problem and its cause
+ * @param problem the problem and its cause
  * @param hint the remedy
  */
-public record Advice(String what, String hint) {}
+public record Advice(String problem, String hint) {}

@@ -48,8 +48,8 @@ public final class ConfigCommand implements Runnable {
             @Mixin RecipeOptions recipe,
             @Option(names = "--plain", description = "Omit the sources. The output is a recipe for the same run.")
                     boolean plain) {
-        Recipe read = recipe.read();
-        spec.commandLine().getOut().print(plain ? read.resolvedYaml() : read.withOrigins());
+        Recipe resolved = recipe.read();
+        spec.commandLine().getOut().print(plain ? resolved.resolvedYaml() : resolved.withOrigins());
         return 0;
     }
 
@@ -67,11 +67,11 @@ public final class ConfigCommand implements Runnable {
         int result = 0;
         for (Path recipe : recipes) {
             try {
-                Recipe read = RecipeOptions.read(spec, recipe, sets == null ? new ArrayList<>() : sets, null);
+                Recipe resolved = RecipeOptions.read(spec, recipe, sets == null ? new ArrayList<>() : sets, null);
                 spec.commandLine().getOut().println(recipe + ": ok");
-                RecipeFiles.missing(read)
+                RecipeFiles.missing(resolved)
                         .forEach(missing -> spec.commandLine().getErr().println("warning: " + missing.problem()));
-                RecipeAdvice.of(read)
+                RecipeAdvice.of(resolved)
                         .forEach(advice -> spec.commandLine().getErr().println("warning: " + advice));
             } catch (RecipeException e) {
                 result = CommandFailure.USAGE;

@@ -32,7 +32,7 @@ public final class HubRecipes {
         try (DownloadProgress progress = new DownloadProgress(command)) {
             Hub hub = new Hub(HubSettings.ofProcess(), progress);
             return RunRecipes.reader()
-                    .withHub(hub.keeping(recorded(dir)))
+                    .withHub(hub.withRecordedCommits(recorded(dir)))
                     .forRun(dir)
                     .read(file, overrides);
         }
@@ -44,9 +44,9 @@ public final class HubRecipes {
             return List.of();
         }
         List<HubUse> uses = new ArrayList<>();
-        try (Stream<Path> inside = Files.list(dir)) {
+        try (Stream<Path> entries = Files.list(dir)) {
             Stream<Path> stages =
-                    inside.filter(one -> one.getFileName().toString().matches("[0-9]+-[a-z]+"));
+                    entries.filter(entry -> entry.getFileName().toString().matches("[0-9]+-[a-z]+"));
             for (Path run : Stream.concat(Stream.of(dir), stages.sorted()).toList()) {
                 Path recipe = run.resolve(RunFolder.RECIPE);
                 if (Files.isRegularFile(recipe)) {

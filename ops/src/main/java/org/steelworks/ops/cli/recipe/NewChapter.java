@@ -12,7 +12,7 @@ public final class NewChapter {
                     + " Has no effect if nothing differs.")
     private boolean asked;
 
-    public boolean asked() {
+    public boolean requested() {
         return asked;
     }
 }

@@ -8,31 +8,31 @@ import org.steelworks.ops.run.data.SourcePasses;
 /** Warns if a run has so many epochs that the model memorizes the data. */
 public final class PassesRule {
     /** The largest number of epochs that gives no warning. */
-    private static final int MANY = 4;
+    private static final int MAX_EPOCHS = 4;
 
     private PassesRule() {}
 
     /** Returns a warning for the most repeated dataset, if it exceeds the limit. */
     public static Optional<Advice> advice(long steps, int batch, SourcePasses all) {
-        SourcePasses.Passes most = all.sources().stream()
+        SourcePasses.Passes mostRepeated = all.sources().stream()
                 .max(Comparator.comparingDouble(SourcePasses.Passes::passes))
                 .orElseThrow();
-        double passes = most.passes();
-        if (passes <= MANY) {
+        double passes = mostRepeated.passes();
+        if (passes <= MAX_EPOCHS) {
             return Optional.empty();
         }
-        String what = String.format(
+        String problem = String.format(
                 Locale.ROOT,
                 "%,d steps of %,d sequences read %,.1f times the %,d sequences of %s: beyond about %d epochs"
                         + " a model overfits and memorises its training data",
                 steps,
                 batch,
                 passes,
-                most.samples(),
-                most.path(),
-                MANY);
-        long enough = Math.max(1, (long) (steps * (MANY / passes)));
+                mostRepeated.samples(),
+                mostRepeated.path(),
+                MAX_EPOCHS);
+        long suggestedSteps = Math.max(1, (long) (steps * (MAX_EPOCHS / passes)));
         return Optional.of(
-                new Advice(what, String.format(Locale.ROOT, "Add text, or train for about %d steps", enough)));
+                new Advice(problem, String.format(Locale.ROOT, "Add text, or train for about %d steps", suggestedSteps)));
     }
 }

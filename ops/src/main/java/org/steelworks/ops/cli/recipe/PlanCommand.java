@@ -59,7 +59,7 @@ public final class PlanCommand implements Callable<Integer> {
     /** Bytes per parameter: the weight and two optimizer moments in fp32. */
     private static final int STATE_BYTES = 12;
     /** A spare is recommended if the loss of a worker multiplies the busiest worker's leaves by this much. */
-    private static final double SPARE_FROM = 1.5;
+    private static final double SPARE_THRESHOLD = 1.5;
 
     @Spec
     private CommandSpec spec;
@@ -108,11 +108,11 @@ public final class PlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
-        if (!(read.spec() instanceof RunSpec.Training run)) {
+        Recipe resolved = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
+        if (!(resolved.spec() instanceof RunSpec.Training run)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    recipe.file() + ": a recipe of kind " + read.spec().kind().key() + " trains nothing");
+                    recipe.file() + ": a recipe of kind " + resolved.spec().kind().key() + " trains nothing");
         }
         int count = workers != null
                 ? workers
@@ -137,16 +137,16 @@ public final class PlanCommand implements Callable<Integer> {
                             + " in it, so no fine-tuning run has started there; omit --dir, or correct it");
         }
         S3Arguments.fetchForPreview(spec, run);
-        run = dir == null ? ExampleCount.counted(run) : TuningRun.read(run, dir);
-        if (run.kind().tunes()) {
+        run = dir == null ? ExampleCount.withEstimatedSteps(run) : TuningRun.read(run, dir);
+        if (run.kind().isFineTuning()) {
             // the estimates depend on the examples' lengths in tokens
-            HubRecipes.downloadTokenizer(spec, read);
+            HubRecipes.downloadTokenizer(spec, resolved);
         }
         Workload workload = Workload.of(run);
         Optional<GpuBudget> gpu = run.train().device() == TrainSpec.Device.CUDA ? gpu() : Optional.empty();
         ObjectNode plan = plan(run.withSteps(workload.steps()), workload, layout, gpu);
-        boolean encoded = dir != null && run.kind().tunes() && run.fork() == null;
-        SourcePasses passes = encoded ? TuningRun.passes(run, dir) : RecipePasses.of(read, workload);
+        boolean encoded = dir != null && run.kind().isFineTuning() && run.fork() == null;
+        SourcePasses passes = encoded ? TuningRun.passes(run, dir) : RecipePasses.of(resolved, workload);
         put(plan.putArray("sources"), passes);
         if (json) {
             spec.commandLine().getOut().println(plan.toPrettyString());
@@ -154,23 +154,23 @@ public final class PlanCommand implements Callable<Integer> {
             PlanText.print(spec.commandLine().getOut(), plan, passes.lines());
         }
         passes.warnings().forEach(spec.commandLine().getErr()::println);
-        RecipeWarnings.printEndToken(read, spec.commandLine().getErr());
+        RecipeWarnings.printEndToken(resolved, spec.commandLine().getErr());
         RecipeWarnings.print(
-                read,
-                RecipeWarnings.here(read, count, lab ? 1 : machines),
+                resolved,
+                RecipeWarnings.localCpus(resolved, count, lab ? 1 : machines),
                 spec.commandLine().getErr());
-        List<RecipeFiles.Missing> missing = RecipeFiles.missing(read);
+        List<RecipeFiles.Missing> missing = RecipeFiles.missing(resolved);
         missing.forEach(each -> spec.commandLine().getErr().println(each.problem()));
-        List<String> misfits = misfits(plan, layout.onHost());
-        gpu.flatMap(WorkerNeeds.onGpu(run, workload.longest())::shortage).ifPresent(misfits::add);
-        misfits.forEach(misfit -> spec.commandLine().getErr().println("does not fit: " + misfit));
-        if (misfits.isEmpty()) {
+        List<String> shortages = shortages(plan, layout.onHost());
+        gpu.flatMap(WorkerNeeds.onGpu(run, workload.longest())::shortage).ifPresent(shortages::add);
+        shortages.forEach(shortage -> spec.commandLine().getErr().println("does not fit: " + shortage));
+        if (shortages.isEmpty()) {
             warnOfLoss(plan, layout);
         }
         if (!missing.isEmpty()) {
             return CommandFailure.USAGE;
         }
-        return misfits.isEmpty() ? 0 : CommandFailure.FAILED;
+        return shortages.isEmpty() ? 0 : CommandFailure.FAILED;
     }
 
     private static void put(ArrayNode sources, SourcePasses passes) {
@@ -182,23 +182,23 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    /** @param each JSON pointer to the bytes of one worker */
-    private static long hostBytes(ObjectNode plan, String each, int workers) {
+    /** @param perWorkerPointer JSON pointer to the bytes of one worker */
+    private static long hostBytes(ObjectNode plan, String perWorkerPointer, int workers) {
         JsonNode memory = plan.path("memory_per_worker");
         // the workers of a machine share the reference or frozen weights
-        long common = memory.path("reference").asLong()
+        long sharedBytes = memory.path("reference").asLong()
                 + memory.path("frozen_weights").asLong();
-        return plan.at(each).asLong() * workers - common * (workers - 1);
+        return plan.at(perWorkerPointer).asLong() * workers - sharedBytes * (workers - 1);
     }
 
     /**
      * Warns if memory would run out after a worker is lost, when the others take over its optimizer state and leaves.
      */
     private void warnOfLoss(ObjectNode plan, Layout layout) {
-        int here = Math.min(layout.onHost(), layout.workers() - 1);
-        long needed = hostBytes(plan, "/one_worker_fewer/memory_bytes", here);
+        int localWorkers = Math.min(layout.onHost(), layout.workers() - 1);
+        long needed = hostBytes(plan, "/one_worker_fewer/memory_bytes", localWorkers);
         long available = MachineFacts.read().memoryBytes();
-        if (here > 0 && needed > available && plan.has("pace")) {
+        if (localWorkers > 0 && needed > available && plan.has("pace")) {
             spec.commandLine()
                     .getErr()
                     .println("warning: after the loss of a worker, those on this machine need up to "
@@ -207,18 +207,18 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    /** @param here the number of workers on this machine */
-    private static List<String> misfits(ObjectNode plan, int here) {
-        List<String> misfits = new ArrayList<>();
-        long needed = hostBytes(plan, "/memory_per_worker/total", here);
+    /** @param localWorkers the number of workers on this machine */
+    private static List<String> shortages(ObjectNode plan, int localWorkers) {
+        List<String> shortages = new ArrayList<>();
+        long needed = hostBytes(plan, "/memory_per_worker/total", localWorkers);
         long available = MachineFacts.read().memoryBytes();
         // a machine that lacks the recipe's device is not the one that will train
         if (needed > available && plan.has("pace")) {
-            misfits.add(here + " workers need " + PlanText.size(needed) + ", this machine has "
+            shortages.add(localWorkers + " workers need " + PlanText.size(needed) + ", this machine has "
                     + PlanText.size(available)
                     + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
         }
-        return misfits;
+        return shortages;
     }
 
     /** Parses a link rate, and reports the expected format if it is invalid. */
@@ -337,7 +337,7 @@ public final class PlanCommand implements Callable<Integer> {
                 .put("memory_bytes", after.host().total())
                 .put(
                         "spare_recommended",
-                        after.leaves() >= SPARE_FROM * before.leaves()
+                        after.leaves() >= SPARE_THRESHOLD * before.leaves()
                                 || (after.offloadsSums() && !before.offloadsSums()));
         if (after.device() != null) {
             fewer.put("device_memory_bytes", after.device().total()).put("partial_sums_on_host", after.offloadsSums());

@@ -39,10 +39,10 @@ final class PlanText {
         printMemory(out, "memory of a worker", plan.path("memory_per_worker"));
         if (plan.has("device_memory_per_worker")) {
             printMemory(out, "memory of its device", plan.path("device_memory_per_worker"));
-            JsonNode has = plan.path("device_memory_bytes");
-            row(out, "  the GPU has", has.isMissingNode() ? "unknown here; use --gpu-memory" : size(has.asLong()));
+            JsonNode gpuBytes = plan.path("device_memory_bytes");
+            row(out, "  the GPU has", gpuBytes.isMissingNode() ? "unknown here; use --gpu-memory" : size(gpuBytes.asLong()));
             long free = plan.path("device_free_bytes").asLong();
-            if (free < has.asLong()) {
+            if (free < gpuBytes.asLong()) {
                 row(out, "  free now", size(free));
             }
             if (plan.path("partial_sums_on_host").asBoolean()) {
@@ -131,13 +131,13 @@ final class PlanText {
 
     private static String tokens(ObjectNode plan) {
         long steps = plan.path("steps").asLong();
-        long each = plan.path("tokens_per_step").asLong();
+        long tokensPerStep = plan.path("tokens_per_step").asLong();
         if (!plan.has("rows_per_step")) {
             return String.format(
                     Locale.ROOT,
                     "%,d steps of %,d, %,d in all",
                     steps,
-                    each,
+                    tokensPerStep,
                     plan.path("tokens").asLong());
         }
         String rows = String.format(

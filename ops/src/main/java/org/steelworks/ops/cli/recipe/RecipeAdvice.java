@@ -58,15 +58,15 @@ public final class RecipeAdvice {
         OptionalInt end = endToken();
         if (end.isPresent()) {
             EndTokenRule.ofRecipe(spec.train().ignoreIndex(), end.getAsInt())
-                    .ifPresent(said -> advice.add(problem("train.ignore_index", said)));
+                    .ifPresent(warning -> advice.add(problem("train.ignore_index", warning)));
         }
         PassesRule.advice(spec.train().steps(), spec.train().globalBatch(), passes(recipe))
-                .ifPresent(said -> advice.add(problem("train.steps", said)));
+                .ifPresent(warning -> advice.add(problem("train.steps", warning)));
         return advice;
     }
 
-    private RecipeProblem problem(String key, Advice said) {
-        return new RecipeProblem(RecipeProblem.Code.CONTRADICTION, recipe.place(key), key, said.what(), said.hint());
+    private RecipeProblem problem(String key, Advice warning) {
+        return new RecipeProblem(RecipeProblem.Code.CONTRADICTION, recipe.location(key), key, warning.problem(), warning.hint());
     }
 
     /** Returns the end token from the shard index, or else from the tokenizer. */
@@ -81,8 +81,8 @@ public final class RecipeAdvice {
         if (tokenizer == null || !Files.isDirectory(Path.of(tokenizer))) {
             return OptionalInt.empty();
         }
-        try (Tokenizer words = Tokenizer.open(Path.of(tokenizer))) {
-            return words.special().eos();
+        try (Tokenizer loadedTokenizer = Tokenizer.open(Path.of(tokenizer))) {
+            return loadedTokenizer.special().eos();
         } catch (IOException e) {
             return OptionalInt.empty();
         }

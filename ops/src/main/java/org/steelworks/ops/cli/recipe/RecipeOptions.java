@@ -50,7 +50,7 @@ public final class RecipeOptions {
      *
      * @throws CommandFailure otherwise; the message names the right command
      */
-    public static Recipe training(Recipe recipe, Path file) {
+    public static Recipe requireTraining(Recipe recipe, Path file) {
         RunKind kind = recipe.spec().kind();
         if (!kind.trains()) {
             String command = kind == RunKind.PREPARE ? "prepare" : "submit";
@@ -78,11 +78,11 @@ public final class RecipeOptions {
     /**
      * Reads a recipe file with overrides from options and the environment. {@code dir} is as for {@link #read(Path)}.
      */
-    public static Recipe read(CommandSpec command, Path file, List<String> sets, Path dir) {
+    public static Recipe read(CommandSpec command, Path file, List<String> overrides, Path dir) {
         if (!Files.exists(file)) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND, "recipe " + file + ": there is no such file; check the path");
         }
-        return HubRecipes.read(command, file, new Overrides(sets, System.getenv()), dir);
+        return HubRecipes.read(command, file, new Overrides(overrides, System.getenv()), dir);
     }
 }

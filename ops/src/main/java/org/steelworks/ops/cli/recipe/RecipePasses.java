@@ -18,9 +18,9 @@ public final class RecipePasses {
         if (recipe.spec() instanceof RunSpec.Training run) {
             // encoding takes seconds, and only packing makes the number of rows a poor estimate
             boolean encodes =
-                    run.kind().tunes() && run.examples().packed() && run.model().init() != null;
+                    run.kind().isFineTuning() && run.examples().packed() && run.model().init() != null;
             SourcePasses passes = of(recipe, encodes ? Workload.of(run) : Workload.full(run));
-            passes.lines().forEach(line -> lines.add(run.kind().tunes() ? "about " + line : line));
+            passes.lines().forEach(line -> lines.add(run.kind().isFineTuning() ? "about " + line : line));
             lines.addAll(passes.warnings());
         }
         for (int i = 0; i < recipe.stages().size(); i++) {
@@ -37,6 +37,6 @@ public final class RecipePasses {
         if (run.fork() != null) {
             return new SourcePasses(List.of());
         }
-        return run.kind().tunes() ? TuningPasses.estimated(run, workload) : RecipeAdvice.passes(recipe);
+        return run.kind().isFineTuning() ? TuningPasses.estimated(run, workload) : RecipeAdvice.passes(recipe);
     }
 }

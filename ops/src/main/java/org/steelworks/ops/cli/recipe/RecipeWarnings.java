@@ -30,7 +30,7 @@ public final class RecipeWarnings {
     private RecipeWarnings() {}
 
     /** Returns the CPU usage of a recipe's workers on machines like this one. */
-    public static Cpus here(Recipe recipe, int workers, int machines) {
+    public static Cpus localCpus(Recipe recipe, int workers, int machines) {
         return new Cpus(
                 workers,
                 recipe.spec().cluster().threadsPerWorker(),
@@ -49,24 +49,24 @@ public final class RecipeWarnings {
      */
     public static void print(Recipe recipe, String job, JsonNode status, PrintWriter err) {
         if (recipe.spec().kind().trains()) {
-            print(recipe, "", cluster(recipe.training(), job, status), err);
+            print(recipe, "", clusterCpus(recipe.training(), job, status), err);
             printEndToken(recipe, err);
         }
         for (int i = 0; i < recipe.stages().size(); i++) {
             Recipe stage = recipe.stages().get(i);
             if (stage.spec().kind().trains()) {
-                print(stage, "stages." + (i + 1) + ".", cluster(stage.training(), job, status), err);
+                print(stage, "stages." + (i + 1) + ".", clusterCpus(stage.training(), job, status), err);
             }
         }
     }
 
     /** Warns of an end token that LoRA cannot learn. A run logs this itself, so only commands that do not show its log call this. */
     public static void printEndToken(Recipe recipe, PrintWriter err) {
-        UntrainedEnd.warning(recipe.training()).ifPresent(found -> print(recipe, "", found, err));
+        UntrainedEnd.warning(recipe.training()).ifPresent(warning -> print(recipe, "", warning, err));
     }
 
     /** Returns the job's CPU usage on the cluster. It is unknown if another active job may use the spare cores. */
-    private static Cpus cluster(RunSpec.Training run, String job, JsonNode status) {
+    private static Cpus clusterCpus(RunSpec.Training run, String job, JsonNode status) {
         for (JsonNode other : status.path("jobs")) {
             String state = other.path("state").asText();
             if (!other.path("id").asText().equals(job)
@@ -100,17 +100,17 @@ public final class RecipeWarnings {
                                 run.model().spec().hasLora()),
                         SettingsRule.idleCores(train, cpus))
                 .flatMap(Optional::stream)
-                .forEach(found -> print(recipe, prefix, found, err));
+                .forEach(warning -> print(recipe, prefix, warning, err));
     }
 
-    private static void print(Recipe recipe, String prefix, Warning found, PrintWriter err) {
+    private static void print(Recipe recipe, String prefix, Warning warning, PrintWriter err) {
         err.println("warning: "
                 + new RecipeProblem(
                         RecipeProblem.Code.CONTRADICTION,
-                        recipe.place(found.key()),
-                        prefix + found.key(),
-                        found.what(),
-                        found.hint()));
+                        recipe.location(warning.key()),
+                        prefix + warning.key(),
+                        warning.what(),
+                        warning.hint()));
     }
 
     private static Optional<Warning> warmup(RunSpec.Training run) {

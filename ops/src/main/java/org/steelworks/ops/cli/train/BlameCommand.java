@@ -93,44 +93,44 @@ public final class BlameCommand implements Callable<Integer> {
         RunSeries series = RunSeries.read(metrics);
         double[] losses = series.losses();
         double[] norms = series.gradientNorms();
-        SortedMap<Long, Map<String, Double>> usual = new TreeMap<>();
-        SpikeRule.spikes(losses, LOSS_RISE).forEach(spike -> add(usual, "loss", spike));
-        SpikeRule.spikes(norms, NORM_RISE).forEach(spike -> add(usual, "gradient_norm", spike));
-        ObjectNode all = JsonNodeFactory.instance.objectNode().put("steps", losses.length);
-        ArrayNode list = all.putArray("spikes");
-        usual.forEach((at, levels) -> {
-            ObjectNode spike = list.addObject().put("step", at);
-            put(spike, "loss", losses[(int) (at - 1)]);
-            put(spike, "gradient_norm", norms[(int) (at - 1)]);
+        SortedMap<Long, Map<String, Double>> baseline = new TreeMap<>();
+        SpikeRule.spikes(losses, LOSS_RISE).forEach(spike -> add(baseline, "loss", spike));
+        SpikeRule.spikes(norms, NORM_RISE).forEach(spike -> add(baseline, "gradient_norm", spike));
+        ObjectNode result = JsonNodeFactory.instance.objectNode().put("steps", losses.length);
+        ArrayNode list = result.putArray("spikes");
+        baseline.forEach((spikeStep, levels) -> {
+            ObjectNode spike = list.addObject().put("step", spikeStep);
+            put(spike, "loss", losses[(int) (spikeStep - 1)]);
+            put(spike, "gradient_norm", norms[(int) (spikeStep - 1)]);
             levels.forEach((name, level) -> put(spike, "usual_" + name, level));
         });
         if (json) {
-            out.println(all.toPrettyString());
-        } else if (usual.isEmpty()) {
+            out.println(result.toPrettyString());
+        } else if (baseline.isEmpty()) {
             out.println("No spike in " + losses.length + " steps");
         } else {
             out.printf(Locale.ROOT, "%8s  %-26s  %s%n", "step", "loss", "gradient norm");
-            usual.forEach((at, levels) -> out.printf(
+            baseline.forEach((spikeStep, levels) -> out.printf(
                     Locale.ROOT,
                     "%8d  %-26s  %s%n",
-                    at,
-                    beside(losses[(int) (at - 1)], levels.get("loss")),
-                    beside(norms[(int) (at - 1)], levels.get("gradient_norm"))));
+                    spikeStep,
+                    withBaseline(losses[(int) (spikeStep - 1)], levels.get("loss")),
+                    withBaseline(norms[(int) (spikeStep - 1)], levels.get("gradient_norm"))));
             long worst = Collections.max(
-                    usual.keySet(),
+                    baseline.keySet(),
                     Comparator.comparingDouble(
-                            at -> losses[(int) (at - 1)] - usual.get(at).getOrDefault("loss", losses[(int) (at - 1)])));
-            out.println("\nTo rank the samples of a step:\n  steel blame " + word(dir.toString()) + " --step " + worst);
+                            spikeStep -> losses[(int) (spikeStep - 1)] - baseline.get(spikeStep).getOrDefault("loss", losses[(int) (spikeStep - 1)])));
+            out.println("\nTo rank the samples of a step:\n  steel blame " + shellQuote(dir.toString()) + " --step " + worst);
         }
     }
 
-    private static void add(SortedMap<Long, Map<String, Double>> usual, String name, SpikeRule.Spike spike) {
-        usual.computeIfAbsent(spike.step(), at -> new LinkedHashMap<>()).put(name, spike.usual());
+    private static void add(SortedMap<Long, Map<String, Double>> baseline, String name, SpikeRule.Spike spike) {
+        baseline.computeIfAbsent(spike.step(), spikeStep -> new LinkedHashMap<>()).put(name, spike.usual());
     }
 
-    private static String beside(double value, Double usual) {
+    private static String withBaseline(double value, Double baseline) {
         return String.format(Locale.ROOT, "%.4f", value)
-                + (usual == null ? "" : String.format(Locale.ROOT, " (usually %.4f)", usual));
+                + (baseline == null ? "" : String.format(Locale.ROOT, " (usually %.4f)", baseline));
     }
 
     /** JSON has no NaN. */
@@ -139,17 +139,17 @@ public final class BlameCommand implements Callable<Integer> {
     }
 
     private ObjectNode json(Blame blame) {
-        ObjectNode all = JsonNodeFactory.instance.objectNode().put("step", blame.step());
-        ArrayNode samples = all.putArray("samples");
-        for (Blame.Blamed one : blame.samples()) {
-            ObjectNode sample = samples.addObject().put("sample", one.sample().number());
-            put(sample, "loss", one.loss());
-            put(sample, "gradient_norm", one.gradientNorm());
-            sample.setAll(one.sample().json());
-            sample.put("marked_text", one.marked());
+        ObjectNode result = JsonNodeFactory.instance.objectNode().put("step", blame.step());
+        ArrayNode samples = result.putArray("samples");
+        for (Blame.Blamed blamed : blame.samples()) {
+            ObjectNode sample = samples.addObject().put("sample", blamed.sample().number());
+            put(sample, "loss", blamed.loss());
+            put(sample, "gradient_norm", blamed.gradientNorm());
+            sample.setAll(blamed.sample().json());
+            sample.put("marked_text", blamed.marked());
         }
-        blame.skip().forEach(all.putArray("skip")::add);
-        return all.put("fork_command", blame.skip().isEmpty() ? null : fork(blame));
+        blame.skip().forEach(result.putArray("skip")::add);
+        return result.put("fork_command", blame.skip().isEmpty() ? null : fork(blame));
     }
 
     private void print(PrintWriter out, Blame blame) {
@@ -158,18 +158,18 @@ public final class BlameCommand implements Callable<Integer> {
             return;
         }
         out.printf(Locale.ROOT, "%10s  %8s  %13s  %s%n", "sample", "loss", "gradient norm", "source");
-        for (Blame.Blamed one : blame.samples()) {
+        for (Blame.Blamed blamed : blame.samples()) {
             out.printf(
                     Locale.ROOT,
                     "%10d  %8.4f  %13.4f  %s%n",
-                    one.sample().number(),
-                    one.loss(),
-                    one.gradientNorm(),
-                    InputReport.visible(String.join(", ", one.sample().files())));
+                    blamed.sample().number(),
+                    blamed.loss(),
+                    blamed.gradientNorm(),
+                    InputReport.visible(String.join(", ", blamed.sample().files())));
         }
-        blame.samples().stream().limit(Math.max(0, shown)).forEach(one -> {
+        blame.samples().stream().limit(Math.max(0, shown)).forEach(blamed -> {
             out.println();
-            SampleText.print(out, one.sample(), String.format(Locale.ROOT, ", loss %.4f", one.loss()), one.marked());
+            SampleText.print(out, blamed.sample(), String.format(Locale.ROOT, ", loss %.4f", blamed.loss()), blamed.marked());
         });
         out.println("\nTo train on without the worst samples:\n  " + fork(blame));
     }
@@ -179,12 +179,12 @@ public final class BlameCommand implements Callable<Integer> {
                         || Set.of("", ".", "..").contains(dir.getFileName().toString())
                 ? dir.toAbsolutePath().normalize()
                 : dir;
-        return "steel fork " + word(run.toString()) + " --at " + (step - 1) + " --dir " + word(run + "-skip-" + step)
+        return "steel fork " + shellQuote(run.toString()) + " --at " + (step - 1) + " --dir " + shellQuote(run + "-skip-" + step)
                 + " --skip " + blame.skip().stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
     /** Quotes text as one shell argument. */
-    private static String word(String text) {
+    private static String shellQuote(String text) {
         return text.matches("[\\w./@+-]+")
                 ? text
                 : "'" + InputReport.visible(text).replace("'", "'\\''") + "'";

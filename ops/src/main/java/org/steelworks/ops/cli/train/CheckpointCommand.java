@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(ls|verify|hash|inspect|mirror|restore)")
 public final class CheckpointCommand implements Runnable {
-    private static final String WHERE = "A checkpoint, a folder of checkpoints, or a run folder.";
+    private static final String DIR_HELP = "A checkpoint, a folder of checkpoints, or a run folder.";
 
     @Spec
     private CommandSpec spec;
@@ -46,7 +46,7 @@ public final class CheckpointCommand implements Runnable {
 
     @Command(name = "ls", description = "List checkpoints, oldest first.", mixinStandardHelpOptions = true)
     int ls(
-            @Parameters(paramLabel = "DIR", description = WHERE) Path dir,
+            @Parameters(paramLabel = "DIR", description = DIR_HELP) Path dir,
             @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
         ArrayNode list = JsonNodeFactory.instance.arrayNode();
@@ -88,7 +88,7 @@ public final class CheckpointCommand implements Runnable {
             description = "Read every byte and verify all checksums. Exits with code 1 if a checkpoint is damaged.",
             mixinStandardHelpOptions = true)
     int verify(
-            @Parameters(paramLabel = "DIR", description = WHERE) Path dir,
+            @Parameters(paramLabel = "DIR", description = DIR_HELP) Path dir,
             @Option(names = "--step", paramLabel = "S", description = "Verify only the checkpoint of this step.")
                     Long step)
             throws IOException {
@@ -117,7 +117,7 @@ public final class CheckpointCommand implements Runnable {
                     + " buckets.",
             mixinStandardHelpOptions = true)
     int hash(
-            @Parameters(paramLabel = "DIR", description = WHERE + " Uses the newest valid checkpoint by default.")
+            @Parameters(paramLabel = "DIR", description = DIR_HELP + " Uses the newest valid checkpoint by default.")
                     Path dir,
             @Option(names = "--weights", description = "Hash only the weights, without the optimizer state.")
                     boolean weights,
@@ -134,7 +134,7 @@ public final class CheckpointCommand implements Runnable {
             description = "Describe a checkpoint's contents as JSON.",
             mixinStandardHelpOptions = true)
     int inspect(
-            @Parameters(paramLabel = "DIR", description = WHERE + " Uses the newest valid checkpoint by default.")
+            @Parameters(paramLabel = "DIR", description = DIR_HELP + " Uses the newest valid checkpoint by default.")
                     Path dir,
             @Option(names = "--step", paramLabel = "S", description = "Use the checkpoint of this step.") Long step)
             throws IOException {
@@ -186,13 +186,13 @@ public final class CheckpointCommand implements Runnable {
         if (!Files.exists(folder.resolve(Manifest.FILE))) {
             return CheckpointLocation.catalog(folder).list();
         }
-        CheckpointFolder one = CheckpointFolder.open(new DirectoryStore(folder), "");
-        return List.of(new CheckpointCatalog.Listing(one.manifest().facts().step(), one, null));
+        CheckpointFolder checkpoint = CheckpointFolder.open(new DirectoryStore(folder), "");
+        return List.of(new CheckpointCatalog.Listing(checkpoint.manifest().facts().step(), checkpoint, null));
     }
 
     /** Finds a checkpoint, and verifies all its checksums. */
-    private CheckpointFolder find(Path given, Long step) throws IOException {
-        Path dir = StepArguments.local(spec, given);
+    private CheckpointFolder find(Path argument, Long step) throws IOException {
+        Path dir = StepArguments.local(spec, argument);
         mustExist(dir);
         Path folder = dir.toAbsolutePath().normalize();
         if (step != null && !Files.exists(folder.resolve(Manifest.FILE))) {

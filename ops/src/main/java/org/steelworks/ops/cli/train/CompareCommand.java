@@ -86,19 +86,19 @@ public final class CompareCommand implements Callable<Integer> {
     }
 
     private ObjectNode json(RunComparison comparison) {
-        ObjectNode all = JsonNodeFactory.instance.objectNode();
-        runs.stream().map(Path::toString).forEach(all.putArray("runs")::add);
-        ObjectNode keys = all.putObject("keys");
+        ObjectNode result = JsonNodeFactory.instance.objectNode();
+        runs.stream().map(Path::toString).forEach(result.putArray("runs")::add);
+        ObjectNode keys = result.putObject("keys");
         comparison.keys().forEach((key, values) -> values.forEach(keys.putArray(key)::add));
-        ArrayNode ledgers = all.putArray("ledgers");
+        ArrayNode ledgers = result.putArray("ledgers");
         for (int i = 1; i < runs.size(); i++) {
-            RunComparison.Ledgers one = comparison.ledgers().get(i - 1);
+            RunComparison.Ledgers ledger = comparison.ledgers().get(i - 1);
             ledgers.addObject()
                     .put("run", runs.get(i).toString())
-                    .put("equal_through", one.shared())
-                    .put("first_difference", one.parted() ? (Long) (one.shared() + 1) : null);
+                    .put("equal_through", ledger.shared())
+                    .put("first_difference", ledger.parted() ? (Long) (ledger.shared() + 1) : null);
         }
-        return all;
+        return result;
     }
 
     private void print(PrintWriter out, RunComparison comparison, List<LineChart.Curve> curves) {
@@ -126,11 +126,11 @@ public final class CompareCommand implements Callable<Integer> {
                                 .collect(Collectors.joining())));
         out.println();
         for (int i = 1; i < runs.size(); i++) {
-            RunComparison.Ledgers one = comparison.ledgers().get(i - 1);
+            RunComparison.Ledgers ledger = comparison.ledgers().get(i - 1);
             out.println("The ledgers of A and " + TextChart.letter(i)
-                    + (one.parted()
-                            ? " first differ at step " + (one.shared() + 1) + "."
-                            : " are equal in all " + one.shared() + " steps that both have."));
+                    + (ledger.parted()
+                            ? " first differ at step " + (ledger.shared() + 1) + "."
+                            : " are equal in all " + ledger.shared() + " steps that both have."));
         }
         out.println();
         TextChart.lines(curves).forEach(out::println);

@@ -71,8 +71,8 @@ record ConsoleMirror(CommandSpec command) {
         try (MirrorRestore restore = new MirrorRestore(mirror, S3Settings.ofEnvironment());
                 StatusLine status = Invocation.of(command).status()) {
             if (resume) {
-                restore.requireIdle(progress -> status.say(progress.english()));
-                status.say(restore.restore(false, progress -> show(status, progress))
+                restore.requireIdle(progress -> status.println(progress.english()));
+                status.println(restore.restore(false, progress -> show(status, progress))
                         .map(Reason::english)
                         .orElse("warning: " + mirror.url()
                                 + " holds no complete checkpoint, so the run starts from its beginning"));
@@ -104,7 +104,7 @@ record ConsoleMirror(CommandSpec command) {
                     FolderRecipe.replace(staged, CHECKPOINT_DIR.matcher(keys).replaceFirst("$1null"));
                 }
             });
-            status.say(restored.orElseThrow(
+            status.println(restored.orElseThrow(
                             () -> new CommandFailure(
                                     CommandFailure.NOT_FOUND,
                                     url
@@ -131,7 +131,7 @@ record ConsoleMirror(CommandSpec command) {
         Mirror mirror = Mirror.of(dir, spec)
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE, "the run in " + dir + " has no checkpoint.mirror: name one with --to"));
-        if (FolderLock.isTaken(dir)) {
+        if (FolderLock.isLocked(dir)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "the run in " + dir + " is active, and updates its own mirror: wait for its end, or stop it first");

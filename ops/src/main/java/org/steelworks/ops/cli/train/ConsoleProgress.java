@@ -16,7 +16,7 @@ import org.steelworks.ops.run.files.Eta;
  * Shows a training run's steps on a {@link StatusLine}, and prints events such as lost workers, joins and recoveries.
  */
 final class ConsoleProgress implements JobFollower.Listener {
-    private static final List<String> SHOWN = List.of(
+    private static final List<String> SHOWN_EVENTS = List.of(
             "examples",
             "lost",
             "expelled",
@@ -51,8 +51,8 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     private final Eta eta = new Eta();
     private long steps;
-    private JsonNode last;
-    private boolean began;
+    private JsonNode lastMetrics;
+    private boolean started;
     private boolean hadEvents;
 
     ConsoleProgress(StatusLine status) {
@@ -61,45 +61,45 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     @Override
     public void earlier(JsonNode metrics) {
-        last = metrics;
-        curve.add(watched(metrics));
+        lastMetrics = metrics;
+        curve.add(curveValue(metrics));
     }
 
     @Override
     public void step(JsonNode metrics) {
-        began = true;
-        last = metrics;
-        curve.add(watched(metrics));
-        eta.took(metrics.path("seconds").asDouble());
+        started = true;
+        lastMetrics = metrics;
+        curve.add(curveValue(metrics));
+        eta.recordStep(metrics.path("seconds").asDouble());
         long step = metrics.path("step").asLong();
-        sayValidation(step - 1, metrics.path(StepMetricsJson.VALIDATION_LOSS_BEFORE));
-        sayValidation(step, metrics.path(StepMetricsJson.VALIDATION_LOSS));
-        sayReward(step - 1, metrics.path(StepMetricsJson.VALIDATION_REWARD_BEFORE));
-        sayReward(step, metrics.path(StepMetricsJson.VALIDATION_REWARD));
+        printValidation(step - 1, metrics.path(StepMetricsJson.VALIDATION_LOSS_BEFORE));
+        printValidation(step, metrics.path(StepMetricsJson.VALIDATION_LOSS));
+        printReward(step - 1, metrics.path(StepMetricsJson.VALIDATION_REWARD_BEFORE));
+        printReward(step, metrics.path(StepMetricsJson.VALIDATION_REWARD));
         show();
     }
 
     /** A run with {@code train.epochs} reports its step count only after it has started. */
     private void show() {
-        if (began && steps > 0) {
+        if (started && steps > 0) {
             status.show(this::line);
         }
     }
 
-    private static double watched(JsonNode metrics) {
+    private static double curveValue(JsonNode metrics) {
         return metrics.path(metrics.has(REWARD) ? REWARD : "loss").asDouble();
     }
 
-    private void sayReward(long step, JsonNode reward) {
+    private void printReward(long step, JsonNode reward) {
         if (reward.isNumber()) {
-            status.say(
+            status.println(
                     String.format(Locale.ROOT, "  step %d: reward of held-out prompts %.3f", step, reward.asDouble()));
         }
     }
 
-    private void sayValidation(long step, JsonNode loss) {
+    private void printValidation(long step, JsonNode loss) {
         if (loss.isNumber()) {
-            status.say(String.format(
+            status.println(String.format(
                     Locale.ROOT,
                     "  step %d: validation loss %.4f, perplexity %.2f",
                     step,
@@ -112,7 +112,7 @@ final class ConsoleProgress implements JobFollower.Listener {
     public void event(JsonNode event) {
         hadEvents = true;
         String type = event.path("type").asText();
-        if (!SHOWN.contains(type) || (type.equals("joined") && !began)) {
+        if (!SHOWN_EVENTS.contains(type) || (type.equals("joined") && !started)) {
             return;
         }
         String seconds = type.equals("recovered")
@@ -121,7 +121,7 @@ final class ConsoleProgress implements JobFollower.Listener {
                         " after %.2f s",
                         event.path("recovery_seconds").asDouble())
                 : "";
-        status.say(String.format(
+        status.println(String.format(
                 Locale.ROOT,
                 "  %s%s %s%s: %s",
                 event.path("step").isIntegralNumber()
@@ -135,52 +135,52 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     @Override
     public void state(JobView job) {
-        boolean counted = steps == 0 && job.steps() > 0;
+        boolean stepCountArrived = steps == 0 && job.steps() > 0;
         steps = job.steps();
-        if (job.state().ended() && last != null) {
+        if (job.state().ended() && lastMetrics != null) {
             status.showNow(line());
             status.keep();
         } else if (job.cause().is(ReasonCode.REPLAYING_PARENT) || job.cause().is(ReasonCode.SCORING_PAIRS)) {
             status.show(() -> new FittedLine().add("  " + job.reason()));
-        } else if (counted) {
+        } else if (stepCountArrived) {
             show();
         }
     }
 
     private FittedLine line() {
-        long step = last.path("step").asLong();
-        return goal(new FittedLine().add("  step " + step + "/" + steps))
+        long step = lastMetrics.path("step").asLong();
+        return addObjectiveMetrics(new FittedLine().add("  step " + step + "/" + steps))
                 .add(
                         String.format(
-                                Locale.ROOT, "grad %.2f", last.path("grad_norm").asDouble()),
+                                Locale.ROOT, "grad %.2f", lastMetrics.path("grad_norm").asDouble()),
                         5)
-                .add(String.format(Locale.ROOT, "lr %.1e", last.path("lr").asDouble()), 4)
+                .add(String.format(Locale.ROOT, "lr %.1e", lastMetrics.path("lr").asDouble()), 4)
                 .add(
                         String.format(
                                 Locale.ROOT,
                                 "%,d tok/s",
-                                Math.round(last.path("tokens_per_second").asDouble())),
+                                Math.round(lastMetrics.path("tokens_per_second").asDouble())),
                         1)
-                .add(last.path("workers").asInt() + " workers", 3)
-                .add("left " + Eta.text(eta.left(Math.max(0, steps - step))));
+                .add(lastMetrics.path("workers").asInt() + " workers", 3)
+                .add("left " + Eta.text(eta.secondsLeft(Math.max(0, steps - step))));
     }
 
     /** Adds the metrics of the training objective: the reward or the loss. */
-    private FittedLine goal(FittedLine line) {
-        if (last.has(REWARD)) {
+    private FittedLine addObjectiveMetrics(FittedLine line) {
+        if (lastMetrics.has(REWARD)) {
             return line.add(figure("reward %.3f", REWARD))
                     .curve(curve, 2)
                     .add(figure("kl %.4f", "kl"))
                     .add(figure("length %.0f", "completion_tokens"));
         }
         line.add(figure("loss %.3f", "loss")).curve(curve, 2);
-        return last.has("reward_margin")
+        return lastMetrics.has("reward_margin")
                 ? line.add(figure("margin %.3f", "reward_margin")).add(figure("accuracy %.2f", "reward_accuracy"))
                 : line;
     }
 
     private String figure(String format, String key) {
-        return String.format(Locale.ROOT, format, last.path(key).asDouble());
+        return String.format(Locale.ROOT, format, lastMetrics.path(key).asDouble());
     }
 
     /** Whether any event arrived. False for a job that had already finished. */

@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
         description = "Train a finished run for more steps. It continues from its last step, in the same folder.",
         mixinStandardHelpOptions = true)
 public final class ContinueCommand implements Callable<Integer> {
-    private static final String STEPS_FORM = "\\+[1-9][0-9]{0,17}";
+    private static final String STEPS_PATTERN = "\\+[1-9][0-9]{0,17}";
 
     @Spec
     private CommandSpec spec;
@@ -55,7 +55,7 @@ public final class ContinueCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        if (!steps.matches(STEPS_FORM)) {
+        if (!steps.matches(STEPS_PATTERN)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "--steps is '" + steps + "': write +N, where N is the number of additional steps");
@@ -72,16 +72,16 @@ public final class ContinueCommand implements Callable<Integer> {
         requireFinished(folder, recorded, finished.steps());
         long last = Math.addExact(finished.steps(), Long.parseLong(steps.substring(1)));
         List<String> overrides = new ArrayList<>(List.of("train.steps=" + last));
-        if (run.kind().tunes()) {
+        if (run.kind().isFineTuning()) {
             // these recipes derive their length and the end of the decay from each other
             overrides.addAll(List.of(
                     "train.epochs=0",
                     "train.schedule.decay_steps=" + finished.schedule().decaySteps()));
         }
         Recipe longer = read(recorded, overrides);
-        String idle = IdleStepsRule.reason(longer.training().train(), finished.steps(), folder);
-        if (idle != null && !rateZero) {
-            throw new CommandFailure(CommandFailure.USAGE, idle);
+        String zeroRateMessage = IdleStepsRule.reason(longer.training().train(), finished.steps(), folder);
+        if (zeroRateMessage != null && !rateZero) {
+            throw new CommandFailure(CommandFailure.USAGE, zeroRateMessage);
         }
         overrides.addAll(training.overrides());
         Recipe recipe = read(recorded, overrides);
@@ -94,7 +94,7 @@ public final class ContinueCommand implements Callable<Integer> {
      * Reads the recorded recipe without environment overrides, because the current variables may differ from the run's.
      */
     private Recipe read(Path recorded, List<String> overrides) {
-        return RecipeOptions.training(
+        return RecipeOptions.requireTraining(
                 HubRecipes.read(spec, recorded, new Overrides(overrides, Map.of()), null), recorded);
     }
 

@@ -42,9 +42,9 @@ final class DeviceCheck {
         }
         Workload workload = Workload.of(run);
         TrainingFit fit = WorkerNeeds.onGpu(run, workload.longest());
-        fit.refusal(gpu, workload.samples().isEmpty() ? 0 : workload.length()).ifPresent(why -> {
-            throw new DeviceMissingException(why);
+        fit.refusal(gpu, workload.samples().isEmpty() ? 0 : workload.length()).ifPresent(reason -> {
+            throw new DeviceMissingException(reason);
         });
-        fit.shortage(gpu).ifPresent(why -> err.println("warning: " + why));
+        fit.shortage(gpu).ifPresent(reason -> err.println("warning: " + reason));
     }
 }

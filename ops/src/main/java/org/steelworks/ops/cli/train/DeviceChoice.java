@@ -34,50 +34,50 @@ public final class DeviceChoice {
     private String device;
 
     /** The device that the option or one of these {@code key=value} settings names. */
-    public Optional<TrainSpec.Device> asked(List<String> settings) {
-        Optional<TrainSpec.Device> set = settings.stream()
+    public Optional<TrainSpec.Device> requested(List<String> settings) {
+        Optional<TrainSpec.Device> fromSettings = settings.stream()
                 .filter(setting -> setting.startsWith(SETTING))
                 .reduce((earlier, later) -> later)
                 .map(setting -> parse(
                         "--set " + SETTING, setting.substring(SETTING.length()).replaceAll("[\"'\\s]", "")));
-        if (set.isPresent() && asked().isPresent() && !set.equals(asked())) {
+        if (fromSettings.isPresent() && requested().isPresent() && !fromSettings.equals(requested())) {
             throw new IllegalArgumentException("--device and --set train.device differ: give one of them");
         }
-        return asked().or(() -> set);
+        return requested().or(() -> fromSettings);
     }
 
     /** The device that the option names. */
-    public Optional<TrainSpec.Device> asked() {
-        return Optional.ofNullable(device).map(word -> parse("--device ", word));
+    public Optional<TrainSpec.Device> requested() {
+        return Optional.ofNullable(device).map(value -> parse("--device ", value));
     }
 
-    private static TrainSpec.Device parse(String option, String word) {
-        return Keyed.find(TrainSpec.Device.class, word)
-                .orElseThrow(() -> new IllegalArgumentException(option + word + ": give cpu or cuda"));
+    private static TrainSpec.Device parse(String option, String value) {
+        return Keyed.find(TrainSpec.Device.class, value)
+                .orElseThrow(() -> new IllegalArgumentException(option + value + ": give cpu or cuda"));
     }
 
     /** Returns the device of a recipe that the command wrote earlier, and refuses an option that names another. */
     public TrainSpec.Device requireSame(Path recipe, String folderOption) throws IOException {
-        TrainSpec.Device began =
+        TrainSpec.Device originalDevice =
                 CUDA_RECIPE.matcher(Files.readString(recipe)).find() ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
-        if (asked().orElse(began) != began) {
+        if (requested().orElse(originalDevice) != originalDevice) {
             throw new IllegalArgumentException("--device is " + device + ", but the run in " + recipe.getParent()
-                    + " began on " + began.key() + ": leave out --device, or name another folder with " + folderOption);
+                    + " began on " + originalDevice.key() + ": leave out --device, or name another folder with " + folderOption);
         }
-        return began;
+        return originalDevice;
     }
 
     /**
      * Returns this machine's first GPU and the identical ones that follow it; empty for a run on the CPU.
      *
-     * @param say receives a notice if the CPU will be used on a machine with a GPU
+     * @param log receives a notice if the CPU will be used on a machine with a GPU
      * @throws DeviceMissingException if a GPU is requested or set up, but cannot be used
      */
-    public static List<GpuBudget> gpus(Optional<TrainSpec.Device> asked, Consumer<String> say) {
-        GpuSetup setup = GpuSetup.here();
-        if (!asked.map(TrainSpec.Device.CUDA::equals).orElse(setup.ready())) {
-            setup.cpuNotice(asked.isEmpty() ? "" : "start a new run with --device cuda")
-                    .ifPresent(say);
+    public static List<GpuBudget> gpus(Optional<TrainSpec.Device> requested, Consumer<String> log) {
+        GpuSetup setup = GpuSetup.detect();
+        if (!requested.map(TrainSpec.Device.CUDA::equals).orElse(setup.ready())) {
+            setup.cpuNotice(requested.isEmpty() ? "" : "start a new run with --device cuda")
+                    .ifPresent(log);
             return List.of();
         }
         if (!setup.ready()) {
@@ -101,7 +101,7 @@ public final class DeviceChoice {
     }
 
     /** Returns the device on which this process generates text with a run's model. */
-    public static ModelDevice forAnswers(RunSpec.Training run) {
+    public static ModelDevice forInference(RunSpec.Training run) {
         int threads = run.cluster().threadsPerWorker();
         return run.train().device() == TrainSpec.Device.CUDA
                 ? new ModelDevice(Placement.CUDA, threads, run.train().precision())

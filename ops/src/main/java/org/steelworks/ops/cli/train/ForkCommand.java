@@ -113,13 +113,13 @@ public final class ForkCommand implements Callable<Integer> {
         if (Files.exists(folder.resolve(StepLedgerFile.FILE))) {
             requireResumable(folder, recorded);
         } else {
-            make(request, folder);
+            createFork(request, folder);
         }
         Recipe recipe = HubRecipes.read(spec, recorded, new Overrides(training.overrides(), Map.of()), null);
         return training.run(spec, recipe, recorded.toString(), folder);
     }
 
-    private void make(ForkRequest request, Path folder) throws IOException {
+    private void createFork(ForkRequest request, Path folder) throws IOException {
         Recipe recipe;
         try (RecordedRun run = RecordedRun.open(parent)) {
             recipe = request.recipe(run);
@@ -130,11 +130,11 @@ public final class ForkCommand implements Callable<Integer> {
                             "the fork's recipe",
                             folder,
                             new Overrides(training.overrides(), Map.of()));
-            String idle = IdleStepsRule.idle(run.prepared(recipe).train(), step);
-            if (idle != null) {
+            String zeroRateMessage = IdleStepsRule.idle(run.prepared(recipe).train(), step);
+            if (zeroRateMessage != null) {
                 spec.commandLine()
                         .getErr()
-                        .println("warning: " + idle + "; set train.schedule.decay_steps or train.schedule.min_lr");
+                        .println("warning: " + zeroRateMessage + "; set train.schedule.decay_steps or train.schedule.min_lr");
             }
         }
         try (ReplayProgress progress = new ReplayProgress(spec, "replaying")) {

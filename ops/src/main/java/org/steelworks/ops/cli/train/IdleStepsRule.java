@@ -12,17 +12,17 @@ public final class IdleStepsRule {
      * Checks the steps that are added to a run.
      *
      * @param train the settings, including the new steps
-     * @param done the number of completed steps
+     * @param completedSteps the number of completed steps
      * @param run the run's folder, which the message mentions
      * @return an explanation with a remedy, or null if all new steps have a positive learning rate
      */
-    public static String reason(TrainSpec train, long done, Path run) {
-        String what = idle(train, done);
-        if (what == null) {
+    public static String reason(TrainSpec train, long completedSteps, Path run) {
+        String problem = idle(train, completedSteps);
+        if (problem == null) {
             return null;
         }
-        long useful = firstIdle(train, done) - done;
-        return what + ": the " + train.schedule().name().key() + " schedule ends at step "
+        long useful = firstIdle(train, completedSteps) - completedSteps;
+        return problem + ": the " + train.schedule().name().key() + " schedule ends at step "
                 + train.schedule().decaySteps()
                 + " (train.schedule.decay_steps) with a learning rate of 0 (train.schedule.min_lr), and a run keeps its"
                 + " schedule. " + (useful == 0 ? "" : "Give --steps +" + useful + ". ")
@@ -32,14 +32,14 @@ public final class IdleStepsRule {
                 + " anyway";
     }
 
-    /** Describes the steps after {@code done} whose learning rate is 0. Returns null if there are none. */
-    static String idle(TrainSpec train, long done) {
-        long first = firstIdle(train, done);
+    /** Describes the steps after {@code completedSteps} whose learning rate is 0. Returns null if there are none. */
+    static String idle(TrainSpec train, long completedSteps) {
+        long first = firstIdle(train, completedSteps);
         long idle = train.steps() - first;
         if (idle == 0 || LearningRateSchedule.of(train).rate(train.steps() - 1) > 0) {
             return null;
         }
-        return first == done
+        return first == completedSteps
                 ? "The learning rate of all " + idle + " new steps is 0, they would change nothing"
                 : "The learning rate is 0 from step " + (first + 1) + " on, so the last " + idle
                         + " new steps would change nothing";
@@ -48,9 +48,9 @@ public final class IdleStepsRule {
     /**
      * Finds the first new step (0-based) whose learning rate is 0. Binary search works because the rate then stays 0.
      */
-    private static long firstIdle(TrainSpec train, long done) {
+    private static long firstIdle(TrainSpec train, long completedSteps) {
         LearningRateSchedule schedule = LearningRateSchedule.of(train);
-        long low = done;
+        long low = completedSteps;
         long high = train.steps();
         while (low < high) {
             long middle = low + (high - low) / 2;

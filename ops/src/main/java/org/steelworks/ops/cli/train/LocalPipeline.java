@@ -44,8 +44,8 @@ record LocalPipeline(CommandSpec command, LocalTraining training, PipelineStages
     }
 
     private void evaluate(Recipe recipe, Path folder) throws IOException {
-        EvalSpec wanted = EvalMain.spec(recipe, folder);
-        ScoreReport report = EvalCommand.score(command, wanted.withModel(StepArguments.local(command, wanted.model())));
+        EvalSpec evalSpec = EvalMain.spec(recipe, folder);
+        ScoreReport report = EvalCommand.score(command, evalSpec.withModel(StepArguments.local(command, evalSpec.model())));
         PrintWriter out = command.commandLine().getOut();
         ScoreText.print(out, report, false);
         out.flush();

@@ -96,7 +96,7 @@ public final class LocalTraining {
                 && recipe.training().train().device() == TrainSpec.Device.CPU
                 && command.findOption("--device") == null) {
             announcedCpu = true;
-            GpuSetup.here()
+            GpuSetup.detect()
                     .cpuNotice("start a new run with --set train.device=cuda")
                     .ifPresent(Invocation.of(command)::note);
         }
@@ -104,15 +104,15 @@ public final class LocalTraining {
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
             RunOrigin.prepareLocally(recipe, folder, progress);
         }
-        RunThreads there = RunThreads.of(folder, RunRecipes.reader());
-        int kernelThreads = kernelThreads(recipe, there);
+        RunThreads existingThreads = RunThreads.of(folder, RunRecipes.reader());
+        int kernelThreads = kernelThreads(recipe, existingThreads);
         String refusal =
-                FolderRecipe.refusal(folder, there, resolved(recipe, there, kernelThreads), RunRecipes.reader());
+                FolderRecipe.refusal(folder, existingThreads, resolved(recipe, existingThreads, kernelThreads), RunRecipes.reader());
         if (refusal != null) {
             throw new CommandFailure(CommandFailure.USAGE, refusal);
         }
         // the recorded recipe keeps the initial thread count; the chapters record the current one
-        String text = there == null ? recipe.resolvedYaml() : RunThreads.in(recipe.resolvedYaml(), there.recorded());
+        String text = existingThreads == null ? recipe.resolvedYaml() : RunThreads.withThreads(recipe.resolvedYaml(), existingThreads.recorded());
 
         int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
         if (recipe.training().train().device() == TrainSpec.Device.CUDA) {
@@ -136,9 +136,9 @@ public final class LocalTraining {
                     .forEach(advice -> command.commandLine().getErr().println("warning: " + advice));
             RecipeWarnings.print(
                     recipe,
-                    RecipeWarnings.here(recipe, slots, 1),
+                    RecipeWarnings.localCpus(recipe, slots, 1),
                     command.commandLine().getErr());
-            if (!recipe.spec().kind().tunes()) {
+            if (!recipe.spec().kind().isFineTuning()) {
                 // a fine-tuning run reports its passes once its examples are encoded
                 RecipePasses.ofJob(recipe).forEach(command.commandLine().getErr()::println);
             }
@@ -149,22 +149,22 @@ public final class LocalTraining {
                 kernelThreads,
                 port,
                 true,
-                TrainingSettings.withNewChapter(chapter.asked()));
-        NodeLog.into(options.dir());
+                TrainingSettings.withNewChapter(chapter.requested()));
+        NodeLog.redirectTo(options.dir());
         try (LocalNode node = LocalNode.start(options);
                 StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
             TrainJob job = new TrainJob(node, text, recipe.training().train().steps(), name, folder, slots);
             ConsoleProgress progress = new ConsoleProgress(status);
-            JobView end = job.runUntilSignal(progress, status::say);
+            JobView finalStatus = job.runUntilSignal(progress, status::println);
             String mirror = recipe.training().checkpoint().mirror();
-            if (mirror != null && end.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
+            if (mirror != null && finalStatus.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
                 new ConsoleMirror(command).catchUpFinished(folder, mirror);
             }
-            return exitCode(command, end);
-        } catch (EndSignals.EndAsked asked) {
+            return exitCode(command, finalStatus);
+        } catch (EndSignals.EndAsked interruption) {
             command.commandLine().getErr().println("Interrupted; continue with --resume");
-            return asked.exitCode();
+            return interruption.exitCode();
         }
     }
 
@@ -172,26 +172,26 @@ public final class LocalTraining {
      * Returns the threads per worker. A resumed run keeps its current count, unless the option or the recipe changes
      * it.
      */
-    private int kernelThreads(Recipe recipe, RunThreads there) {
-        int asked = recipe.spec().cluster().threadsPerWorker();
+    private int kernelThreads(Recipe recipe, RunThreads existingThreads) {
+        int requested = recipe.spec().cluster().threadsPerWorker();
         boolean isDefault = recipe.settings().stream()
                 .anyMatch(setting -> setting.key().equals(FixedRecipeKeys.THREADS)
                         && setting.origin().kind() == Origin.Kind.BUILT_IN);
         // GPU runs of earlier releases have another default
-        boolean saysNothing = isDefault && recipe.training().train().device() == TrainSpec.Device.CUDA;
-        return threads == null && there != null && (saysNothing || asked == there.recorded()) ? there.present() : asked;
+        boolean usesGpuDefault = isDefault && recipe.training().train().device() == TrainSpec.Device.CUDA;
+        return threads == null && existingThreads != null && (usesGpuDefault || requested == existingThreads.recorded()) ? existingThreads.present() : requested;
     }
 
     /** Returns the recipe text to compare with the run's. A new chapter may change the thread count. */
-    private String resolved(Recipe recipe, RunThreads there, int kernelThreads) {
-        boolean free = chapter.asked() && there != null;
-        return RunThreads.in(recipe.resolvedYaml(), free ? there.present() : kernelThreads);
+    private String resolved(Recipe recipe, RunThreads existingThreads, int kernelThreads) {
+        boolean mayChangeThreads = chapter.requested() && existingThreads != null;
+        return RunThreads.withThreads(recipe.resolvedYaml(), mayChangeThreads ? existingThreads.present() : kernelThreads);
     }
 
     /** Returns the number of workers that this machine supports: one per GPU, or one per core on CPUs. */
     private static int devices(Recipe recipe) {
         return recipe.training().train().device() == TrainSpec.Device.CUDA
-                ? Math.max(1, CudaDevices.here().names().size())
+                ? Math.max(1, CudaDevices.detect().names().size())
                 : Runtime.getRuntime().availableProcessors();
     }
 
@@ -200,16 +200,16 @@ public final class LocalTraining {
         return succeeded;
     }
 
-    private int exitCode(CommandSpec command, JobView end) {
-        succeeded = end.state() == JobState.SUCCEEDED;
-        if (end.state() == JobState.SUCCEEDED) {
-            command.commandLine().getErr().println("Done: step " + end.step() + ", files in " + end.dir());
+    private int exitCode(CommandSpec command, JobView finalStatus) {
+        succeeded = finalStatus.state() == JobState.SUCCEEDED;
+        if (finalStatus.state() == JobState.SUCCEEDED) {
+            command.commandLine().getErr().println("Done: step " + finalStatus.step() + ", files in " + finalStatus.dir());
             return 0;
         }
-        if (end.state() == JobState.STOPPED) {
-            command.commandLine().getErr().println("Stopped at step " + end.step() + "; continue with --resume");
+        if (finalStatus.state() == JobState.STOPPED) {
+            command.commandLine().getErr().println("Stopped at step " + finalStatus.step() + "; continue with --resume");
             return 0;
         }
-        throw new CommandFailure(CommandFailure.FAILED, "the run failed at step " + end.step() + ": " + end.reason());
+        throw new CommandFailure(CommandFailure.FAILED, "the run failed at step " + finalStatus.step() + ": " + finalStatus.reason());
     }
 }

@@ -60,19 +60,19 @@ public final class TrainCommand implements Callable<Integer> {
         if (Files.isRegularFile(recipe)) {
             new ConsoleMirror(spec).beforeTraining(recipe, sets, folder, resume);
         }
-        Recipe read = RecipeOptions.read(spec, recipe, sets, folder);
-        if (read.spec().kind() == RunKind.PIPELINE) {
-            PipelineStages stages = new PipelineStages(RecipeOptions.resuming(read, folder), folder);
+        Recipe parsed = RecipeOptions.read(spec, recipe, sets, folder);
+        if (parsed.spec().kind() == RunKind.PIPELINE) {
+            PipelineStages stages = new PipelineStages(RecipeOptions.resuming(parsed, folder), folder);
             requireNew(stages.folder(0));
-            HubRecipes.download(spec, read);
+            HubRecipes.download(spec, parsed);
             return new LocalPipeline(spec, training, stages).run(recipe.toString());
         }
         List<String> overrides = new ArrayList<>(sets);
         overrides.addAll(training.overrides());
-        Recipe ours = RecipeOptions.training(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
+        Recipe trainingRecipe = RecipeOptions.requireTraining(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
         requireNew(folder);
-        HubRecipes.download(spec, ours);
-        return training.run(spec, RecipeOptions.resuming(ours, folder), recipe.toString(), folder);
+        HubRecipes.download(spec, trainingRecipe);
+        return training.run(spec, RecipeOptions.resuming(trainingRecipe, folder), recipe.toString(), folder);
     }
 
     private void requireNew(Path folder) {

@@ -24,8 +24,8 @@ import org.steelworks.ops.run.files.RunRecipes;
  * newest at the start), {@code evaluation.json} (the {@link EvalAbout}) and {@code results}.
  */
 final class EvalFolder {
-    private static final String PINNED = "evaluation.yaml";
-    private static final String ABOUT = "evaluation.json";
+    private static final String PINNED_RECIPE_FILE = "evaluation.yaml";
+    private static final String METADATA_FILE = "evaluation.json";
     /** Holds the model of {@code RUN@STEP} until it is scored. */
     private static final String REPLAYED = "replayed";
 
@@ -41,9 +41,9 @@ final class EvalFolder {
 
     /** Opens the folder for the pinned model, or for the recipe's model if none is pinned yet. */
     static EvalFolder open(RunRequest request) throws IOException {
-        Optional<EvalFolder> begun = begun(request);
-        return begun.isPresent()
-                ? begun.get()
+        Optional<EvalFolder> existing = existing(request);
+        return existing.isPresent()
+                ? existing.get()
                 : open(request, Path.of(request.recipe().evaluation().model()));
     }
 
@@ -52,15 +52,15 @@ final class EvalFolder {
      * valid.
      */
     static Optional<FindCheckpoint> search(RunRequest request) throws IOException {
-        EvaluationSpec wanted = request.recipe().evaluation();
-        if (wanted.checkpoints().equals(EvaluationSpec.ALL)) {
+        EvaluationSpec evaluation = request.recipe().evaluation();
+        if (evaluation.checkpoints().equals(EvaluationSpec.ALL)) {
             return Optional.empty();
         }
-        Path model = Path.of(wanted.model());
-        Optional<EvalFolder> begun = begun(request);
+        Path model = Path.of(evaluation.model());
+        Optional<EvalFolder> existing = existing(request);
         boolean needed = StepName.of(model).isPresent()
-                ? begun.filter(folder -> Files.exists(folder.held.place())).isEmpty()
-                : begun.isEmpty() && FindCheckpoint.holdsCheckpoints(model);
+                ? existing.filter(folder -> Files.exists(folder.held.path())).isEmpty()
+                : existing.isEmpty() && FindCheckpoint.holdsCheckpoints(model);
         return needed
                 ? Optional.of(
                         new FindCheckpoint(request.job(), model, request.dir().resolve(REPLAYED), request.confined()))
@@ -68,8 +68,8 @@ final class EvalFolder {
     }
 
     /** Opens an evaluation that was started earlier, if there is one. */
-    static Optional<EvalFolder> begun(RunRequest request) throws IOException {
-        Path pinned = request.dir().resolve(PINNED);
+    static Optional<EvalFolder> existing(RunRequest request) throws IOException {
+        Path pinned = request.dir().resolve(PINNED_RECIPE_FILE);
         if (!Files.exists(pinned)) {
             return Optional.empty();
         }
@@ -84,24 +84,24 @@ final class EvalFolder {
         Path dir = request.dir();
         HeldCheckpoint.of(model, request.job()).hold();
         Disk.replace(dir.resolve(RunFolder.RECIPE), request.recipe().resolvedYaml());
-        Disk.replace(dir.resolve(PINNED), with(request.recipe(), dir, model));
-        return begun(request).orElseThrow();
+        Disk.replace(dir.resolve(PINNED_RECIPE_FILE), withModel(request.recipe(), dir, model));
+        return existing(request).orElseThrow();
     }
 
-    private static String with(Recipe recipe, Path dir, Path model) {
+    private static String withModel(Recipe recipe, Path dir, Path model) {
         String override = "eval.model=" + TextNode.valueOf(model.toString());
         return read(recipe.resolvedYaml(), dir, new Overrides(List.of(override), Map.of()))
                 .resolvedYaml();
     }
 
     private static Recipe read(String text, Path dir, Overrides overrides) {
-        return RunRecipes.reader().read(text, PINNED, dir, overrides);
+        return RunRecipes.reader().read(text, PINNED_RECIPE_FILE, dir, overrides);
     }
 
     /** Returns the resolved recipe, with the current path of the pinned model. */
     String recipe() {
-        Path place = held.place();
-        return place.toString().equals(model()) ? recipe.resolvedYaml() : with(recipe, dir, place);
+        Path path = held.path();
+        return path.toString().equals(model()) ? recipe.resolvedYaml() : withModel(recipe, dir, path);
     }
 
     /** Releases the held checkpoint and deletes the replayed model, if any. */
@@ -111,14 +111,14 @@ final class EvalFolder {
     }
 
     /** Unpins the model, so that another can be scored next. */
-    void forget() throws IOException {
-        Files.deleteIfExists(dir.resolve(ABOUT));
-        Files.deleteIfExists(dir.resolve(PINNED));
+    void unpin() throws IOException {
+        Files.deleteIfExists(dir.resolve(METADATA_FILE));
+        Files.deleteIfExists(dir.resolve(PINNED_RECIPE_FILE));
     }
 
     /** The job's start time in epoch milliseconds. */
-    long beganMs() throws IOException {
-        return Files.getLastModifiedTime(dir.resolve(PINNED)).toMillis();
+    long startedMs() throws IOException {
+        return Files.getLastModifiedTime(dir.resolve(PINNED_RECIPE_FILE)).toMillis();
     }
 
     String model() {
@@ -130,30 +130,30 @@ final class EvalFolder {
     }
 
     /** The model and fingerprint that the first process reported; empty before there was one. */
-    Optional<EvalAbout> about() throws IOException {
-        Path file = dir.resolve(ABOUT);
+    Optional<EvalAbout> metadata() throws IOException {
+        Path file = dir.resolve(METADATA_FILE);
         try {
             return Optional.of(EvalAbout.read(Files.readString(file)));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (IOException e) {
-            String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.toString();
+            String message = e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.toString();
             throw new IOException(
-                    file + " cannot be read (" + why + "), so the fingerprint of the finished samples is unknown."
+                    file + " cannot be read (" + message + "), so the fingerprint of the finished samples is unknown."
                             + " Without a copy of that file, submit the evaluation again",
                     e);
         }
     }
 
-    void keep(EvalAbout about) throws IOException {
-        Disk.replace(dir.resolve(ABOUT), about.write());
+    void saveMetadata(EvalAbout metadata) throws IOException {
+        Disk.replace(dir.resolve(METADATA_FILE), metadata.write());
     }
 
     /** Whether the results are complete. The sample journal is deleted after they are written. */
-    boolean isPublished(EvalAbout about) throws IOException {
+    boolean isPublished(EvalAbout metadata) throws IOException {
         Optional<Path> newest = EvalScores.file(dir);
         return newest.isPresent()
-                && Files.getLastModifiedTime(newest.get()).toMillis() >= beganMs()
-                && !Files.exists(results().resolve(SampleJournal.FOLDER).resolve(about.identity() + ".jsonl"));
+                && Files.getLastModifiedTime(newest.get()).toMillis() >= startedMs()
+                && !Files.exists(results().resolve(SampleJournal.FOLDER).resolve(metadata.identity() + ".jsonl"));
     }
 }

@@ -38,7 +38,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     private record Said(String process, String line) implements Command {}
 
-    private record Over(String process, int slot, String how) implements Command {}
+    private record Over(String process, int slot, String exitReason) implements Command {}
 
     private record Copied(String process, int slot, String recipe, Throwable failure) implements Command {}
 
@@ -46,18 +46,18 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     /** The state of a requested process, kept until its requester terminates. */
     private static final class Held {
-        private final ActorRef<EvalProtocol.Report> asker;
+        private final ActorRef<EvalProtocol.Report> requester;
         private final Map<Long, String> answers = new TreeMap<>();
         /** Null while its model is being copied. */
         private EvalProcess process;
 
         private Order order;
-        private String about = "";
+        private String metadata = "";
         private String failure = "";
         private Ended end;
 
         Held(Order first) {
-            this.asker = first.replyTo();
+            this.requester = first.replyTo();
             this.order = first;
         }
 
@@ -68,13 +68,13 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         }
     }
 
-    private final int most;
+    private final int maxProcesses;
     private final Path log;
     private final RunCopies copies;
     /** The copied model that each slot uses. */
     private final Map<Integer, RunId> copied = new HashMap<>();
 
-    private final Map<String, Held> held = new HashMap<>();
+    private final Map<String, Held> processes = new HashMap<>();
     /** Slots whose process has not exited yet. This includes killed processes, which still hold memory. */
     private final BitSet alive = new BitSet();
     /** Slots whose GPU a training run uses. A reference pass does not use them. */
@@ -83,17 +83,17 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     /**
      * Creates the host.
      *
-     * @param most the maximum number of concurrent processes
+     * @param maxProcesses the maximum number of concurrent processes
      * @param node the node's data folder
      */
-    public static Behavior<Command> create(int most, Path node) {
-        return Behaviors.setup(context -> new EvalHost(context, most, node));
+    public static Behavior<Command> create(int maxProcesses, Path node) {
+        return Behaviors.setup(context -> new EvalHost(context, maxProcesses, node));
     }
 
-    private EvalHost(ActorContext<Command> context, int most, Path node) throws IOException {
+    private EvalHost(ActorContext<Command> context, int maxProcesses, Path node) throws IOException {
         super(context);
         this.copies = new RunCopies(context.getSystem(), node.resolve("reference-copies"), false);
-        this.most = most;
+        this.maxProcesses = maxProcesses;
         this.log = node.resolve("logs").resolve("evaluation.log");
         context.getSystem()
                 .eventStream()
@@ -107,40 +107,40 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onAsked)
-                .onMessage(Said.class, this::onSaid)
+                .onMessage(Asked.class, this::onRequest)
+                .onMessage(Said.class, this::onOutputLine)
                 .onMessage(Copied.class, this::onCopied)
                 .onMessage(SlotUse.class, use -> {
                     training.set(use.slot(), use.trains());
                     return this;
                 })
-                .onMessage(Over.class, this::onOver)
-                .onMessage(AskerGone.class, this::onAskerGone)
+                .onMessage(Over.class, this::onExited)
+                .onMessage(AskerGone.class, this::onRequesterTerminated)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
     }
 
-    private Behavior<Command> onAsked(Asked asked) {
-        Order order = asked.order();
-        Held known = held.get(order.process());
-        if (known == null) {
+    private Behavior<Command> onRequest(Asked request) {
+        Order order = request.order();
+        Held state = processes.get(order.process());
+        if (state == null) {
             begin(order);
-        } else if (known.end != null) {
-            known.asker.tell(known.end);
+        } else if (state.end != null) {
+            state.requester.tell(state.end);
         } else if (order.task().isEmpty()) {
-            if (!known.about.isEmpty()) {
-                known.asker.tell(new EvalProtocol.Ready(order.process(), known.about));
+            if (!state.metadata.isEmpty()) {
+                state.requester.tell(new EvalProtocol.Ready(order.process(), state.metadata));
             }
-        } else if (order.task().equals(known.order.task()) && order.to() == known.order.to()) {
-            known.answers.forEach((sample, line) -> {
+        } else if (order.task().equals(state.order.task()) && order.to() == state.order.to()) {
+            state.answers.forEach((sample, line) -> {
                 if (sample >= order.from()) {
-                    known.asker.tell(new EvalProtocol.Answered(order.process(), sample, line));
+                    state.requester.tell(new EvalProtocol.Answered(order.process(), sample, line));
                 }
             });
         } else {
-            known.order = order;
-            known.answers.clear();
-            known.process.say(EvalMain.line(new EvalMain.Ask(order.task(), order.from(), order.to())));
+            state.order = order;
+            state.answers.clear();
+            state.process.send(EvalMain.line(new EvalMain.Ask(order.task(), order.from(), order.to())));
         }
         return this;
     }
@@ -162,12 +162,12 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         while (reference.isPresent() && training.get(slot)) {
             slot = alive.nextClearBit(slot + 1);
         }
-        if (slot >= most) {
-            order.replyTo().tell(new Ended(name, Why.BUSY, "the node has " + most + " evaluation processes already"));
+        if (slot >= maxProcesses) {
+            order.replyTo().tell(new Ended(name, Why.BUSY, "the node has " + maxProcesses + " evaluation processes already"));
             return;
         }
         alive.set(slot);
-        held.put(name, new Held(order));
+        processes.put(name, new Held(order));
         getContext().watchWith(order.replyTo(), new AskerGone(name));
         if (reference.isEmpty() || order.replyTo().path().address().hasLocalScope()) {
             start(name, slot, order.recipe());
@@ -179,7 +179,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     private void copyModel(String name, int slot, ReferenceWork work) {
         RunId source = new RunId(work.source());
         copied.put(slot, source);
-        copies.enters(source, user(slot));
+        copies.retain(source, user(slot));
         getContext()
                 .pipeToSelf(
                         copies.fetchModel(source)
@@ -193,13 +193,13 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     private Behavior<Command> onCopied(Copied copy) {
         if (copy.failure() != null) {
-            return onOver(new Over(
+            return onExited(new Over(
                     copy.process(),
                     copy.slot(),
                     "the reference model cannot be copied to its node: "
                             + Futures.message(Futures.cause(copy.failure()))));
         }
-        if (held.containsKey(copy.process())) {
+        if (processes.containsKey(copy.process())) {
             start(copy.process(), copy.slot(), copy.recipe());
         } else {
             free(copy.slot());
@@ -208,19 +208,19 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     }
 
     private void start(String name, int slot, String recipe) {
-        Held next = held.get(name);
+        Held state = processes.get(name);
         ActorRef<Command> self = getContext().getSelf();
         try {
-            next.process = EvalProcess.start(
+            state.process = EvalProcess.start(
                     new EvalMain.Begin(recipe, log.getParent().toString(), 0),
                     slot,
-                    next.order.confined(),
+                    state.order.confined(),
                     log,
                     line -> self.tell(new Said(name, line)),
-                    how -> self.tell(new Over(name, slot, how)));
+                    exitReason -> self.tell(new Over(name, slot, exitReason)));
         } catch (IOException e) {
-            next.failure = "its process cannot be started: " + e.getMessage();
-            self.tell(new Over(name, slot, next.failure));
+            state.failure = "its process cannot be started: " + e.getMessage();
+            self.tell(new Over(name, slot, state.failure));
         }
     }
 
@@ -228,51 +228,51 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         alive.clear(slot);
         RunId source = copied.remove(slot);
         if (source != null) {
-            copies.leaves(source, user(slot));
+            copies.release(source, user(slot));
         }
     }
 
-    private Behavior<Command> onSaid(Said said) {
-        Held of = held.get(said.process());
-        if (of == null) {
+    private Behavior<Command> onOutputLine(Said output) {
+        Held state = processes.get(output.process());
+        if (state == null) {
             return this;
         }
-        String line = said.line();
+        String line = output.line();
         if (line.startsWith(EvalMain.ABOUT)) {
-            of.about = line.substring(EvalMain.ABOUT.length());
-            of.asker.tell(new EvalProtocol.Ready(said.process(), of.about));
+            state.metadata = line.substring(EvalMain.ABOUT.length());
+            state.requester.tell(new EvalProtocol.Ready(output.process(), state.metadata));
         } else if (line.startsWith(EvalMain.FAILURE)) {
-            of.failure = line.substring(EvalMain.FAILURE.length());
+            state.failure = line.substring(EvalMain.FAILURE.length());
         } else if (line.startsWith(EvalMain.SAMPLE)) {
-            int number = EvalMain.SAMPLE.length();
-            int text = line.indexOf(' ', number);
-            long sample = Long.parseLong(line.substring(number, text));
-            of.answers.put(sample, line.substring(text + 1));
-            of.asker.tell(new EvalProtocol.Answered(said.process(), sample, of.answers.get(sample)));
+            int numberStart = EvalMain.SAMPLE.length();
+            int separator = line.indexOf(' ', numberStart);
+            long sample = Long.parseLong(line.substring(numberStart, separator));
+            state.answers.put(sample, line.substring(separator + 1));
+            state.requester.tell(new EvalProtocol.Answered(output.process(), sample, state.answers.get(sample)));
         }
         return this;
     }
 
-    private Behavior<Command> onOver(Over over) {
-        free(over.slot());
-        Held of = held.get(over.process());
-        if (of != null) {
-            of.end = of.failure.isEmpty()
-                    ? new Ended(over.process(), Why.LOST, over.how())
-                    : new Ended(over.process(), Why.UNFIT, of.failure);
-            of.answers.clear();
-            of.asker.tell(of.end);
+    private Behavior<Command> onExited(Over exited) {
+        free(exited.slot());
+        Held state = processes.get(exited.process());
+        if (state != null) {
+            state.end = state.failure.isEmpty()
+                    ? new Ended(exited.process(), Why.LOST, exited.exitReason())
+                    : new Ended(exited.process(), Why.UNFIT, state.failure);
+            state.answers.clear();
+            state.requester.tell(state.end);
         }
         return this;
     }
 
-    private Behavior<Command> onAskerGone(AskerGone gone) {
-        held.remove(gone.process()).kill();
+    private Behavior<Command> onRequesterTerminated(AskerGone terminated) {
+        processes.remove(terminated.process()).kill();
         return this;
     }
 
     private Behavior<Command> onPostStop(PostStop signal) {
-        held.values().forEach(Held::kill);
+        processes.values().forEach(Held::kill);
         return this;
     }
 }

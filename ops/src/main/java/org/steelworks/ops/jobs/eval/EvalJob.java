@@ -41,27 +41,27 @@ import org.steelworks.ops.run.scores.NextCheckpoint;
  * <p>Blocks on the journal, so spawn it on the blocking dispatcher.
  */
 public final class EvalJob extends ProcessPoolJob {
-    private static final long CHOOSE_NS = Duration.ofSeconds(2).toNanos();
+    private static final long CHECKPOINT_POLL_NS = Duration.ofSeconds(2).toNanos();
 
     private record Said(String line) implements Message {}
 
-    private record Over(String how) implements Message {}
+    private record Over(String exitReason) implements Message {}
 
-    private final EvalTurns turns;
+    private final EvalTurns targets;
     /** Null while waiting for the next checkpoint. */
     private EvalFolder folder;
 
-    private EvalAbout about;
-    private SampleTracker book;
+    private EvalAbout metadata;
+    private SampleTracker tracker;
     private SampleJournal journal;
     private EvalProcess publisher;
     private String publishedRecipe = "";
     private String published = "";
     private String failure = "";
     /** The number of samples scored for earlier checkpoints. */
-    private long before;
+    private long earlierSamples;
 
-    private long choseNs;
+    private long lastPollNs;
 
     /**
      * Starts the job.
@@ -73,7 +73,7 @@ public final class EvalJob extends ProcessPoolJob {
             try {
                 return EvalFolder.search(request)
                         .map(task ->
-                                PreparedJob.launch(request, task, found -> scoring(request, found, watcher, clock)))
+                                PreparedJob.launch(request, task, checkpoint -> scoring(request, checkpoint, watcher, clock)))
                         .orElseGet(() -> scoring(request, null, watcher, clock));
             } catch (IOException | RecipeException e) {
                 request.replyTo().tell(new RunUpdate.Failed(0, Futures.message(e)));
@@ -82,54 +82,54 @@ public final class EvalJob extends ProcessPoolJob {
         });
     }
 
-    /** @param found the checkpoint that was just chosen, or null */
+    /** @param checkpoint the checkpoint that was just chosen, or null */
     private static Behavior<RunCommand> scoring(
-            RunRequest request, Path found, Consumer<RunNews> watcher, Clock clock) {
-        return ProcessPoolJob.launch(request, watcher, clock, beginning -> {
-            if (found != null) {
-                EvalFolder.open(request, found);
+            RunRequest request, Path checkpoint, Consumer<RunNews> watcher, Clock clock) {
+        return ProcessPoolJob.launch(request, watcher, clock, setup -> {
+            if (checkpoint != null) {
+                EvalFolder.open(request, checkpoint);
             }
-            EvalTurns turns = EvalTurns.of(request, clock);
-            return new EvalJob(beginning, turns, turns.next());
+            EvalTurns targets = EvalTurns.of(request, clock);
+            return new EvalJob(setup, targets, targets.next());
         });
     }
 
-    private EvalJob(Beginning beginning, EvalTurns turns, NextCheckpoint first) {
-        super(beginning, "evaluator");
-        this.turns = turns;
+    private EvalJob(Beginning setup, EvalTurns targets, NextCheckpoint first) {
+        super(setup, "evaluator");
+        this.targets = targets;
         String model = request.recipe().evaluation().model();
-        Reason what = turns.many() ? ReasonCode.EVAL_STARTS_ALL.of(model) : ReasonCode.EVAL_STARTS.of(turns.name());
-        say("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : what);
+        Reason startReason = targets.isSeries() ? ReasonCode.EVAL_STARTS_ALL.of(model) : ReasonCode.EVAL_STARTS.of(targets.name());
+        emit("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : startReason);
         findHosts();
-        guarded(() -> turn(first));
+        guarded(() -> advance(first));
     }
 
     /** Starts scoring the next checkpoint, waits for one, or ends the job. */
-    private void turn(NextCheckpoint next) throws IOException {
-        about = null;
-        book = null;
+    private void advance(NextCheckpoint next) throws IOException {
+        metadata = null;
+        tracker = null;
         journal = null;
         publisher = null;
         published = "";
         if (next instanceof NextCheckpoint.End end) {
-            say("ended", "", ReasonCode.EVAL_ALL_DONE.of(end.why()));
-            end(new RunUpdate.Finished(before));
+            emit("ended", "", ReasonCode.EVAL_ALL_DONE.of(end.reason()));
+            end(new RunUpdate.Finished(earlierSamples));
             return;
         }
         if (next instanceof NextCheckpoint.Wait) {
-            if (folder != null || choseNs == 0) {
-                await(Reason.NONE);
+            if (folder != null || lastPollNs == 0) {
+                reportWaiting(Reason.NONE);
 
-                request.replyTo().tell(new RunUpdate.Cleaned(before, before, null, ReasonCode.EVAL_UP_TO_DATE.of()));
+                request.replyTo().tell(new RunUpdate.Cleaned(earlierSamples, earlierSamples, null, ReasonCode.EVAL_UP_TO_DATE.of()));
             }
             folder = null;
-            rest();
-            choseNs = System.nanoTime();
+            clearPool();
+            lastPollNs = System.nanoTime();
             return;
         }
-        folder = turns.folder();
-        Optional<EvalAbout> recorded = folder.about();
-        hire(folder::recipe);
+        folder = targets.folder();
+        Optional<EvalAbout> recorded = folder.metadata();
+        startPool(folder::recipe);
         if (recorded.isPresent()) {
             begin(recorded.get());
         }
@@ -137,7 +137,7 @@ public final class EvalJob extends ProcessPoolJob {
 
     @Override
     ReceiveBuilder<Message> messages() {
-        return super.messages().onMessage(Said.class, this::onSaid).onMessage(Over.class, this::onOver);
+        return super.messages().onMessage(Said.class, this::onOutputLine).onMessage(Over.class, this::onExited);
     }
 
     @Override
@@ -146,14 +146,14 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     @Override
-    Reason full() {
+    Reason noCapacityReason() {
         return ReasonCode.EVAL_WAITS.of();
     }
 
     @Override
     void idle() {
-        if (System.nanoTime() - choseNs >= CHOOSE_NS) {
-            guarded(() -> turn(turns.next()));
+        if (System.nanoTime() - lastPollNs >= CHECKPOINT_POLL_NS) {
+            guarded(() -> advance(targets.next()));
         }
     }
 
@@ -163,42 +163,42 @@ public final class EvalJob extends ProcessPoolJob {
      * Sets up the journal and tracker from the metadata that the first process reported, possibly before a relaunch.
      */
     private void begin(EvalAbout first) throws IOException {
-        about = first;
+        metadata = first;
         if (folder.isPublished(first)) {
             finish();
             return;
         }
-        journal = SampleJournal.openToAdd(folder.results(), first.identity());
+        journal = SampleJournal.openForAppend(folder.results(), first.identity());
         int workers = request.recipe().spec().cluster().maxWorkers();
-        book = new SampleTracker(first.samples(), first.batches(), workers, journal::had);
-        lookAtEnd();
+        tracker = new SampleTracker(first.samples(), first.batches(), workers, journal::containedAtOpen);
+        publishIfComplete();
     }
 
     @Override
-    void onReady(One one, String text) throws IOException {
-        EvalAbout theirs = EvalAbout.read(text);
-        if (about == null) {
-            folder.keep(theirs);
-            begin(theirs);
+    void onReady(One process, String text) throws IOException {
+        EvalAbout reported = EvalAbout.read(text);
+        if (metadata == null) {
+            folder.saveMetadata(reported);
+            begin(reported);
         }
-        Optional<String> difference = about.difference(theirs);
+        Optional<String> difference = metadata.difference(reported);
         if (difference.isPresent()) {
-            refused(one, difference.get());
+            refused(process, difference.get());
             return;
         }
-        joined(one, ReasonCode.EVALUATOR_READY.of());
+        joined(process, ReasonCode.EVALUATOR_READY.of());
     }
 
     @Override
-    void onAnswered(One one, Answered answer) throws IOException {
-        Optional<String> task = book == null ? Optional.empty() : book.answered(one.name(), answer.sample());
+    void onAnswered(One process, Answered answer) throws IOException {
+        Optional<String> task = tracker == null ? Optional.empty() : tracker.answered(process.name(), answer.sample());
         if (task.isEmpty()) {
             return;
         }
         journal.add(task.get(), sample(answer.line()));
         progressed();
-        order(one);
-        lookAtEnd();
+        assignWork(process);
+        publishIfComplete();
     }
 
     private static ObjectNode sample(String line) throws IOException {
@@ -211,44 +211,44 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     @Override
-    void order(One one) {
-        book.deal(one.name()).ifPresent(slice -> assign(one, slice));
+    void assignWork(One process) {
+        tracker.assign(process.name()).ifPresent(slice -> assign(process, slice));
     }
 
     @Override
-    Optional<SampleTracker.Slice> owed(One one) {
-        return book == null ? Optional.empty() : book.owed(one.name());
+    Optional<SampleTracker.Slice> outstanding(One process) {
+        return tracker == null ? Optional.empty() : tracker.outstanding(process.name());
     }
 
     @Override
-    int open() {
-        return book == null ? 1 : book.waiting();
+    int unassignedCount() {
+        return tracker == null ? 1 : tracker.waiting();
     }
 
     @Override
-    void lost(One one) {
-        if (book != null) {
-            book.lost(one.name());
+    void lost(One process) {
+        if (tracker != null) {
+            tracker.lost(process.name());
         }
     }
 
     @Override
-    void tell() {
-        if (book != null) {
-            tell(done(), before + book.total(), book.done() + " of " + book.total() + " questions");
+    void reportProgress() {
+        if (tracker != null) {
+            reportProgress(done(), earlierSamples + tracker.total(), tracker.done() + " of " + tracker.total() + " questions");
         }
     }
 
     // ---- publishing
 
-    private void lookAtEnd() throws IOException {
-        if (book.done() < book.total()) {
+    private void publishIfComplete() throws IOException {
+        if (tracker.done() < tracker.total()) {
             return;
         }
-        tell();
-        await(Reason.NONE);
+        reportProgress();
+        reportWaiting(Reason.NONE);
         journal.close();
-        dismiss();
+        stopProcesses();
         publish();
     }
 
@@ -257,33 +257,33 @@ public final class EvalJob extends ProcessPoolJob {
         failure = "";
         publishedRecipe = folder.recipe();
         publisher = EvalProcess.start(
-                new EvalMain.Begin(publishedRecipe, folder.results().toString(), folder.beganMs()),
+                new EvalMain.Begin(publishedRecipe, folder.results().toString(), folder.startedMs()),
                 0,
                 request.confined(),
                 request.dir().resolve("evaluation.log"),
                 line -> self.tell(new Said(line)),
-                how -> self.tell(new Over(how)));
+                exitReason -> self.tell(new Over(exitReason)));
     }
 
-    private Behavior<Message> onSaid(Said said) {
-        if (said.line().startsWith(EvalMain.PUBLISHED)) {
-            published = said.line().substring(EvalMain.PUBLISHED.length());
-        } else if (said.line().startsWith(EvalMain.FAILURE)) {
-            failure = said.line().substring(EvalMain.FAILURE.length());
+    private Behavior<Message> onOutputLine(Said output) {
+        if (output.line().startsWith(EvalMain.PUBLISHED)) {
+            published = output.line().substring(EvalMain.PUBLISHED.length());
+        } else if (output.line().startsWith(EvalMain.FAILURE)) {
+            failure = output.line().substring(EvalMain.FAILURE.length());
         }
         return this;
     }
 
-    private Behavior<Message> onOver(Over over) {
+    private Behavior<Message> onExited(Over exited) {
         if (ended()) {
             return this;
         }
         if (!published.isEmpty()) {
             guarded(this::finish);
         } else if (!failure.isEmpty() && publishedRecipe.equals(folder.recipe())) {
-            impossible(failure);
+            onNoUsableNode(failure);
         } else if (tooManyLost()) {
-            fail("the results cannot be written: " + over.how());
+            fail("the results cannot be written: " + exited.exitReason());
         } else {
             guarded(this::publish);
         }
@@ -295,32 +295,32 @@ public final class EvalJob extends ProcessPoolJob {
                 .limit(3)
                 .map(task -> task.getKey() + " " + metrics(task.getValue()))
                 .collect(Collectors.joining("; "));
-        before += about.samples().values().stream().mapToLong(Long::longValue).sum();
-        turns.done();
-        if (turns.many()) {
-            say("scored", "", turns.name() + ": " + scores);
-            turn(turns.next());
+        earlierSamples += metadata.samples().values().stream().mapToLong(Long::longValue).sum();
+        targets.done();
+        if (targets.isSeries()) {
+            emit("scored", "", targets.name() + ": " + scores);
+            advance(targets.next());
         } else {
-            say("ended", "", scores);
-            end(new RunUpdate.Finished(before));
+            emit("ended", "", scores);
+            end(new RunUpdate.Finished(earlierSamples));
         }
     }
 
     /** Skips a damaged or deleted checkpoint, so that later ones are still scored. Otherwise fails the job. */
     @Override
-    void impossible(String reason) {
+    void onNoUsableNode(String reason) {
         guarded(() -> {
-            Optional<String> why = turns.passedOver();
-            if (why.isEmpty()) {
+            Optional<String> skipReason = targets.skipReason();
+            if (skipReason.isEmpty()) {
                 fail(reason);
                 return;
             }
-            say("passed_over", "", why.get());
+            emit("passed_over", "", skipReason.get());
             if (journal != null) {
                 journal.close();
             }
-            turns.done();
-            turn(turns.next());
+            targets.done();
+            advance(targets.next());
         });
     }
 
@@ -334,11 +334,11 @@ public final class EvalJob extends ProcessPoolJob {
 
     @Override
     long done() {
-        return before + (book == null ? 0 : book.done());
+        return earlierSamples + (tracker == null ? 0 : tracker.done());
     }
 
     @Override
-    void onEnd(RunUpdate result, boolean goesOn) {
+    void onEnd(RunUpdate result, boolean suspended) {
         if (publisher != null) {
             publisher.kill();
         }

@@ -75,18 +75,18 @@ public final class EvalMain {
     record Ask(String task, long from, long to) {}
 
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
-    private final PrintStream answers;
+    private final PrintStream replies;
 
-    private EvalMain(PrintStream answers) {
-        this.answers = answers;
+    private EvalMain(PrintStream replies) {
+        this.replies = replies;
     }
 
     /** Runs until standard input ends, or the results are written. */
     public static void main(String[] arguments) {
-        PrintStream answers = new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
+        PrintStream replies = new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
         // keeps library output out of the reply stream
         System.setOut(System.err);
-        System.exit(new EvalMain(answers).run());
+        System.exit(new EvalMain(replies).run());
     }
 
     private int run() {
@@ -95,24 +95,24 @@ public final class EvalMain {
             Begin begin = JSON.readValue(lines.take(), Begin.class);
             Optional<ReferenceWork> reference = ReferenceWork.read(begin.recipe());
             if (reference.isPresent()) {
-                reference.get().answer(() -> JSON.readValue(lines.take(), Ask.class), this::say);
+                reference.get().answer(() -> JSON.readValue(lines.take(), Ask.class), this::send);
                 return 0;
             }
             Recipe run = begin.run();
             if (run.spec().kind() == RunKind.VERIFY) {
-                VerifyWork.answer(run.verification(), () -> JSON.readValue(lines.take(), Ask.class), this::say);
+                VerifyWork.answer(run.verification(), () -> JSON.readValue(lines.take(), Ask.class), this::send);
             } else if (begin.publish() != 0) {
                 EvalSpec spec = spec(run, Path.of(begin.out()));
                 ScoreReport report = EvalRun.finish(spec, begin.publish());
                 RunScores.add(spec, report, Clock.systemUTC()).ifPresent(LOG::warn);
-                say(PUBLISHED + report.results());
+                send(PUBLISHED + report.results());
             } else {
                 EvalRun.open(spec(run, Path.of(begin.out())), this::answer);
             }
             return 0;
         } catch (IOException | RuntimeException e) {
             LOG.error("the evaluation process failed", e);
-            say(FAILURE + Futures.message(e).replaceAll("\\s*\n\\s*", " | "));
+            send(FAILURE + Futures.message(e).replaceAll("\\s*\n\\s*", " | "));
             return 1;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -132,51 +132,51 @@ public final class EvalMain {
     }
 
     private void answer(OpenEvaluation evaluation) throws IOException {
-        say(ABOUT
+        send(ABOUT
                 + new EvalAbout(
                                 evaluation.identity(),
                                 evaluation.deviceFacts(),
                                 evaluation.samples(),
-                                evaluation.batches())
+                                evaluation.batchSizes())
                         .write());
         try {
             while (true) {
-                Ask ask = JSON.readValue(lines.take(), Ask.class);
+                Ask request = JSON.readValue(lines.take(), Ask.class);
                 evaluation.compute(
-                        ask.task(), ask.from(), ask.to(), (line, sample) -> say(SAMPLE + sample + " " + line));
+                        request.task(), request.from(), request.to(), (line, sample) -> send(SAMPLE + sample + " " + line));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void say(String line) {
-        answers.print(line + "\n");
-        answers.flush();
+    private void send(String line) {
+        replies.print(line + "\n");
+        replies.flush();
     }
 
     /** Converts a recipe of kind {@code eval} to an evaluation spec that writes its results to {@code out}. */
     public static EvalSpec spec(Recipe run, Path out) {
-        EvaluationSpec wanted = run.evaluation();
+        EvaluationSpec evaluation = run.evaluation();
         return new EvalSpec(
-                Path.of(wanted.model()),
-                wanted.tokenizer() == null ? null : Path.of(wanted.tokenizer()),
-                wanted.tasks().stream().map(EvalTask::of).toList(),
-                Path.of(wanted.data()),
+                Path.of(evaluation.model()),
+                evaluation.tokenizer() == null ? null : Path.of(evaluation.tokenizer()),
+                evaluation.tasks().stream().map(EvalTask::of).toList(),
+                Path.of(evaluation.data()),
                 out,
-                wanted.limit() == 0 ? EvalSpec.ALL : wanted.limit(),
-                wanted.fewShot(),
+                evaluation.limit() == 0 ? EvalSpec.ALL : evaluation.limit(),
+                evaluation.fewShot(),
                 null,
                 new ModelDevice(
-                        Placement.of(wanted.device()), run.spec().cluster().threadsPerWorker(), wanted.precision()),
+                        Placement.of(evaluation.device()), run.spec().cluster().threadsPerWorker(), evaluation.precision()),
                 new PromptOptions(
-                        wanted.chat(),
-                        wanted.letters(),
-                        wanted.reasoned(),
-                        wanted.partial(),
-                        Style.of(wanted.style()),
-                        wanted.split().equals(EvaluationSpec.USUAL) ? "" : wanted.split(),
-                        EvalRewards.named(wanted.reward()),
+                        evaluation.chat(),
+                        evaluation.letters(),
+                        evaluation.reasoned(),
+                        evaluation.partial(),
+                        Style.of(evaluation.style()),
+                        evaluation.split().equals(EvaluationSpec.DEFAULT_SPLIT) ? "" : evaluation.split(),
+                        EvalRewards.named(evaluation.reward()),
                         Thinking.AUTO));
     }
 

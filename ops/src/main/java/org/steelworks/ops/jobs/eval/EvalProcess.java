@@ -19,11 +19,11 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
 final class EvalProcess {
     private final ChildProcess process;
 
-    private final OutputStream orders;
+    private final OutputStream stdin;
 
     private EvalProcess(ChildProcess process) {
         this.process = process;
-        this.orders = process.stdin();
+        this.stdin = process.stdin();
     }
 
     /**
@@ -32,11 +32,11 @@ final class EvalProcess {
      * @param slot the worker slot whose GPU it uses
      * @param confined whether it starts without the node's tokens, which a verification's reward command would inherit
      * @param log the file for its standard error
-     * @param heard receives each output line
-     * @param ended receives the exit reason
+     * @param onLine receives each output line
+     * @param onExit receives the exit reason
      */
     static EvalProcess start(
-            EvalMain.Begin begin, int slot, boolean confined, Path log, Consumer<String> heard, Consumer<String> ended)
+            EvalMain.Begin begin, int slot, boolean confined, Path log, Consumer<String> onLine, Consumer<String> onExit)
             throws IOException {
         List<String> command = WorkerJvm.command(
                 WorkerJvm.modelHeapMb(),
@@ -46,35 +46,35 @@ final class EvalProcess {
         Files.createDirectories(log.getParent());
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(WorkerJvm.environment(begin.threads()));
-        builder.environment().putAll(CudaDevices.here().environment(slot));
+        builder.environment().putAll(CudaDevices.detect().environment(slot));
         if (confined) {
             NodeTokens.removeFrom(builder.environment());
         }
         builder.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
         EvalProcess started = new EvalProcess(ChildProcess.start(builder));
-        Daemons.start("steel-evaluation", () -> started.listen(log, heard, ended));
-        started.say(EvalMain.line(begin));
+        Daemons.start("steel-evaluation", () -> started.listen(log, onLine, onExit));
+        started.send(EvalMain.line(begin));
         return started;
     }
 
-    private void listen(Path log, Consumer<String> heard, Consumer<String> ended) {
+    private void listen(Path log, Consumer<String> onLine, Consumer<String> onExit) {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                heard.accept(line);
+                onLine.accept(line);
             }
-            ended.accept("its process ended with code " + process.waitFor() + ", see " + log);
+            onExit.accept("its process ended with code " + process.waitFor() + ", see " + log);
         } catch (IOException e) {
             process.kill();
-            ended.accept("the output of its process cannot be read: " + e.getMessage());
+            onExit.accept("the output of its process cannot be read: " + e.getMessage());
         }
     }
 
     /** Sends a line. If the process has exited, the line is dropped and the exit callback reports the failure. */
-    void say(String line) {
+    void send(String line) {
         try {
-            orders.write((line + "\n").getBytes(StandardCharsets.UTF_8));
-            orders.flush();
+            stdin.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+            stdin.flush();
         } catch (IOException e) {
             process.kill();
         }

@@ -34,7 +34,7 @@ final class EvalTurns {
     }
 
     /** Whether the job scores a series of checkpoints. */
-    boolean many() {
+    boolean isSeries() {
         return series != null;
     }
 
@@ -44,9 +44,9 @@ final class EvalTurns {
             folder = EvalFolder.open(request);
             return done ? new NextCheckpoint.End("") : new NextCheckpoint.Take(0);
         }
-        Optional<EvalFolder> begun = EvalFolder.begun(request);
-        if (begun.isPresent()) {
-            folder = begun.get();
+        Optional<EvalFolder> unfinished = EvalFolder.existing(request);
+        if (unfinished.isPresent()) {
+            folder = unfinished.get();
             step = Long.parseLong(
                     Path.of(folder.model()).getFileName().toString().replace("step-", ""));
             return new NextCheckpoint.Take(step);
@@ -73,13 +73,13 @@ final class EvalTurns {
         done = true;
         folder.release();
         if (series != null) {
-            folder.forget();
+            folder.unpin();
             series.done(step);
         }
     }
 
     /** Returns the reason to skip the current checkpoint after a failure, or empty if skipping would not help. */
-    Optional<String> passedOver() throws IOException {
-        return series == null ? Optional.empty() : series.passedOver(step);
+    Optional<String> skipReason() throws IOException {
+        return series == null ? Optional.empty() : series.skipReason(step);
     }
 }

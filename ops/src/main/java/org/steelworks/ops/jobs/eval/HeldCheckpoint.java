@@ -33,12 +33,12 @@ final class HeldCheckpoint {
 
     /** Creates a handle without writing anything. Only a model that is a run's checkpoint can be held. */
     static HeldCheckpoint of(Path model, JobId job) {
-        Path place = model.getParent();
-        boolean checkpoint = place != null
-                && place.getParent() != null
-                && place.endsWith(CheckpointLocation.FOLDER)
+        Path parent = model.getParent();
+        boolean checkpoint = parent != null
+                && parent.getParent() != null
+                && parent.endsWith(CheckpointLocation.FOLDER)
                 && model.getFileName().toString().startsWith("step-");
-        return new HeldCheckpoint(job, model, checkpoint ? place.resolveSibling("scoring-" + job) : null);
+        return new HeldCheckpoint(job, model, checkpoint ? parent.resolveSibling("scoring-" + job) : null);
     }
 
     /** Creates the hard links. If that fails, it logs a warning and the job continues without them. */
@@ -68,7 +68,7 @@ final class HeldCheckpoint {
     }
 
     /** The checkpoint's path, or the linked copy's path if the run has deleted it. */
-    Path place() {
+    Path path() {
         return folder == null || Files.exists(model) || !Files.exists(copy()) ? model : copy();
     }
 
@@ -77,8 +77,8 @@ final class HeldCheckpoint {
         if (folder == null || !Files.isDirectory(folder)) {
             return Optional.empty();
         }
-        boolean some = !new CheckpointCatalog(new DirectoryStore(folder)).list().isEmpty();
-        return some ? Optional.of(folder) : Optional.empty();
+        boolean hasCheckpoints = !new CheckpointCatalog(new DirectoryStore(folder)).list().isEmpty();
+        return hasCheckpoints ? Optional.of(folder) : Optional.empty();
     }
 
     void release() throws IOException {

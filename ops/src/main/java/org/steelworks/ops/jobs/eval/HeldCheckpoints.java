@@ -10,12 +10,12 @@ import org.steelworks.core.id.JobId;
 
 /** Keeps several checkpoints of a run available while a job needs them. See {@link HeldCheckpoint}. */
 final class HeldCheckpoints {
-    private final HeldCheckpoint any;
-    private final Path place;
+    private final HeldCheckpoint handle;
+    private final Path path;
 
-    private HeldCheckpoints(HeldCheckpoint any, Path place) {
-        this.any = any;
-        this.place = place;
+    private HeldCheckpoints(HeldCheckpoint handle, Path path) {
+        this.handle = handle;
+        this.path = path;
     }
 
     /**
@@ -23,27 +23,27 @@ final class HeldCheckpoints {
      *
      * @param checkpoints the checkpoint folder, which need not exist
      */
-    static HeldCheckpoints hold(Path checkpoints, long before, JobId job) throws IOException {
-        HeldCheckpoint any = HeldCheckpoint.of(checkpoints.resolve(CheckpointFacts.folder(0)), job);
+    static HeldCheckpoints hold(Path checkpoints, long beforeStep, JobId job) throws IOException {
+        HeldCheckpoint handle = HeldCheckpoint.of(checkpoints.resolve(CheckpointFacts.folder(0)), job);
         if (Files.isDirectory(checkpoints)) {
             for (CheckpointCatalog.Listing listing : new CheckpointCatalog(new DirectoryStore(checkpoints)).list()) {
-                if (listing.complete() && listing.step() < before) {
+                if (listing.complete() && listing.step() < beforeStep) {
                     HeldCheckpoint.of(checkpoints.resolve(CheckpointFacts.folder(listing.step())), job)
                             .hold();
                 }
             }
         }
-        return new HeldCheckpoints(any, any.folder().orElse(checkpoints));
+        return new HeldCheckpoints(handle, handle.folder().orElse(checkpoints));
     }
 
     /**
      * The folder of held checkpoints, or the run's own folder if none could be held. Null if that does not exist yet.
      */
-    Path place() {
-        return Files.isDirectory(place) ? place : null;
+    Path path() {
+        return Files.isDirectory(path) ? path : null;
     }
 
     void release() throws IOException {
-        any.release();
+        handle.release();
     }
 }

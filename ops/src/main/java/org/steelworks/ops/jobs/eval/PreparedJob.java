@@ -31,11 +31,11 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
     private ActorRef<RunCommand> job;
 
     /** A stop or suspension that arrived during the task; else null. */
-    private RunCommand end;
+    private RunCommand pendingStop;
 
     static <R> Behavior<RunCommand> launch(
-            RunRequest request, ChildTask<R> task, Function<R, Behavior<RunCommand>> next) {
-        Behavior<Message> behavior = Behaviors.setup(context -> new PreparedJob(context, request, task, next));
+            RunRequest request, ChildTask<R> task, Function<R, Behavior<RunCommand>> jobFactory) {
+        Behavior<Message> behavior = Behaviors.setup(context -> new PreparedJob(context, request, task, jobFactory));
         return Behaviors.transformMessages(
                 RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
     }
@@ -44,17 +44,17 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
             ActorContext<Message> context,
             RunRequest request,
             ChildTask<R> task,
-            Function<R, Behavior<RunCommand>> next) {
+            Function<R, Behavior<RunCommand>> jobFactory) {
         super(context);
         this.request = request;
         this.tasks = new JobTasks(context.getSystem(), request);
-        context.pipeToSelf(tasks.start(task).thenApply(next), Prepared::new);
+        context.pipeToSelf(tasks.start(task).thenApply(jobFactory), Prepared::new);
     }
 
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onAsked)
+                .onMessage(Asked.class, this::onRequest)
                 .onMessage(Prepared.class, this::onPrepared)
                 .onSignal(PostStop.class, stopped -> {
                     tasks.cancel();
@@ -63,11 +63,11 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
                 .build();
     }
 
-    private Behavior<Message> onAsked(Asked asked) {
+    private Behavior<Message> onRequest(Asked message) {
         if (job != null) {
-            job.tell(asked.command());
-        } else if (RunCommand.isEnd(asked.command())) {
-            end = asked.command();
+            job.tell(message.command());
+        } else if (RunCommand.isEnd(message.command())) {
+            pendingStop = message.command();
             tasks.cancel();
         }
         return this;
@@ -82,8 +82,8 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
             job = getContext().spawn(prepared.job(), "job", DispatcherSelector.blocking());
             // Terminated is deliberately unhandled: this actor then fails too, so the scheduler sees the job crash
             getContext().watch(job);
-            if (end != null) {
-                job.tell(end);
+            if (pendingStop != null) {
+                job.tell(pendingStop);
             }
         }
         return this;

@@ -23,23 +23,23 @@ import org.steelworks.ops.jobs.eval.EvalProtocol.Report;
  * processes spread over all nodes. A node that refuses is retried after a backoff. Not thread-safe.
  */
 final class ProcessPool {
-    private static final long REPEAT_NS = Duration.ofSeconds(5).toNanos();
-    private static final long BUSY_NS = Duration.ofSeconds(5).toNanos();
-    private static final long UNFIT_NS = Duration.ofSeconds(20).toNanos();
+    private static final long RESEND_INTERVAL_NS = Duration.ofSeconds(5).toNanos();
+    private static final long BUSY_BACKOFF_NS = Duration.ofSeconds(5).toNanos();
+    private static final long UNFIT_BACKOFF_NS = Duration.ofSeconds(20).toNanos();
 
     /** A process on a host. Its name is never reused. */
     static final class One {
         private final String name;
         private final ActorRef<Order> host;
-        private final ActorRef<Report> ear;
+        private final ActorRef<Report> listener;
         private boolean ready;
         private String recipe = "";
-        private long toldNs;
+        private long lastSentNs;
 
-        private One(String name, ActorRef<Order> host, ActorRef<Report> ear) {
+        private One(String name, ActorRef<Order> host, ActorRef<Report> listener) {
             this.name = name;
             this.host = host;
-            this.ear = ear;
+            this.listener = listener;
         }
 
         String name() {
@@ -47,8 +47,8 @@ final class ProcessPool {
         }
 
         /** The actor that receives this process's reports. Stopping the actor kills the process. */
-        ActorRef<Report> ear() {
-            return ear;
+        ActorRef<Report> listener() {
+            return listener;
         }
 
         /** Whether the process has finished loading. */
@@ -65,84 +65,84 @@ final class ProcessPool {
 
     private final String names;
     private final Supplier<String> recipe;
-    private final int most;
+    private final int maxProcesses;
     private final boolean confined;
-    private final Supplier<ActorRef<Report>> ears;
-    private final Map<String, One> crew = new LinkedHashMap<>();
+    private final Supplier<ActorRef<Report>> listenerFactory;
+    private final Map<String, One> processes = new LinkedHashMap<>();
     private final Map<ActorRef<Order>, String> refusals = new HashMap<>();
-    private final Map<ActorRef<Order>, Long> closedUntilNs = new HashMap<>();
+    private final Map<ActorRef<Order>, Long> backoffUntilNs = new HashMap<>();
     private Set<ActorRef<Order>> hosts = Set.of();
     private int started;
 
     /**
-     * @param names the prefix of process names
+     * @param namePrefix the prefix of process names
      * @param recipe supplies the job's current recipe
-     * @param most the maximum number of concurrent processes
-     * @param ears spawns an actor that receives one process's reports
+     * @param maxProcesses the maximum number of concurrent processes
+     * @param listenerFactory spawns an actor that receives one process's reports
      * @param confined see {@link Order#confined}
      */
-    ProcessPool(String names, Supplier<String> recipe, int most, Supplier<ActorRef<Report>> ears, boolean confined) {
+    ProcessPool(String namePrefix, Supplier<String> recipe, int maxProcesses, Supplier<ActorRef<Report>> listenerFactory, boolean confined) {
         this.confined = confined;
-        this.names = names;
+        this.names = namePrefix;
         this.recipe = recipe;
-        this.most = most;
-        this.ears = ears;
+        this.maxProcesses = maxProcesses;
+        this.listenerFactory = listenerFactory;
     }
 
     /** Updates the set of reachable hosts. */
     void hosts(Set<ActorRef<Order>> reachable) {
         hosts = reachable;
         refusals.keySet().retainAll(reachable);
-        closedUntilNs.keySet().retainAll(reachable);
+        backoffUntilNs.keySet().retainAll(reachable);
     }
 
     /** The processes of a node that left the cluster. */
-    List<One> gone(ActorRef<Order> host) {
-        return crew.values().stream().filter(one -> one.host.equals(host)).toList();
+    List<One> processesOn(ActorRef<Order> host) {
+        return processes.values().stream().filter(process -> process.host.equals(host)).toList();
     }
 
     /** Returns the named process, or null if it was removed. */
     One find(String name) {
-        return crew.get(name);
+        return processes.get(name);
     }
 
     Collection<One> all() {
-        return List.copyOf(crew.values());
+        return List.copyOf(processes.values());
     }
 
-    void ready(One one) {
-        one.ready = true;
-        refusals.remove(one.host);
+    void ready(One process) {
+        process.ready = true;
+        refusals.remove(process.host);
     }
 
     /** Assigns a slice to a process. */
-    void order(One one, SampleTracker.Slice slice) {
-        one.toldNs = System.nanoTime();
-        one.host.tell(new Order(one.name, "", slice.task(), slice.from(), slice.to(), one.ear, confined));
+    void order(One process, SampleTracker.Slice slice) {
+        process.lastSentNs = System.nanoTime();
+        process.host.tell(new Order(process.name, "", slice.task(), slice.from(), slice.to(), process.listener, confined));
     }
 
     /** Periodically resends each process's order, because the order or its answers may have been lost. */
-    void repeat(long nowNs, Function<One, Optional<SampleTracker.Slice>> owed) {
-        for (One one : crew.values()) {
-            if (nowNs - one.toldNs >= REPEAT_NS) {
-                if (one.ready) {
-                    owed.apply(one).ifPresent(slice -> order(one, slice));
+    void resendOrders(long nowNs, Function<One, Optional<SampleTracker.Slice>> outstanding) {
+        for (One process : processes.values()) {
+            if (nowNs - process.lastSentNs >= RESEND_INTERVAL_NS) {
+                if (process.ready) {
+                    outstanding.apply(process).ifPresent(slice -> order(process, slice));
                 } else {
-                    start(one);
+                    start(process);
                 }
             }
         }
     }
 
-    private void start(One one) {
-        one.toldNs = System.nanoTime();
-        one.recipe = recipe.get();
-        one.host.tell(new Order(one.name, one.recipe, "", 0, 0, one.ear, confined));
+    private void start(One process) {
+        process.lastSentNs = System.nanoTime();
+        process.recipe = recipe.get();
+        process.host.tell(new Order(process.name, process.recipe, "", 0, 0, process.listener, confined));
     }
 
     /** Whether the recipe has changed since the process started, because a path in it has moved. */
-    boolean outdated(One one) {
-        return !one.recipe.equals(recipe.get());
+    boolean outdated(One process) {
+        return !process.recipe.equals(recipe.get());
     }
 
     /**
@@ -152,37 +152,37 @@ final class ProcessPool {
      * @return the hosts of the new processes
      */
     List<ActorRef<Order>> grow(long nowNs, int slices) {
-        List<ActorRef<Order>> grown = new ArrayList<>();
-        long loading = crew.values().stream().filter(one -> !one.ready).count();
+        List<ActorRef<Order>> usedHosts = new ArrayList<>();
+        long loading = processes.values().stream().filter(process -> !process.ready).count();
         for (ActorRef<Order> host : hosts) {
-            boolean open = nowNs - closedUntilNs.getOrDefault(host, nowNs) >= 0
-                    && crew.values().stream().noneMatch(one -> !one.ready && one.host.equals(host));
-            if (open && crew.size() < most && loading < slices) {
-                One one = new One(names + "-" + ++started, host, ears.get());
-                crew.put(one.name, one);
-                start(one);
+            boolean available = nowNs - backoffUntilNs.getOrDefault(host, nowNs) >= 0
+                    && processes.values().stream().noneMatch(process -> !process.ready && process.host.equals(host));
+            if (available && processes.size() < maxProcesses && loading < slices) {
+                One process = new One(names + "-" + ++started, host, listenerFactory.get());
+                processes.put(process.name, process);
+                start(process);
                 loading++;
-                grown.add(host);
+                usedHosts.add(host);
             }
         }
-        return grown;
+        return usedHosts;
     }
 
-    void drop(One one) {
-        crew.remove(one.name);
+    void drop(One process) {
+        processes.remove(process.name);
     }
 
     /** Removes a process whose node has no free slot, and backs off from that node. */
-    void busy(One one) {
-        drop(one);
-        closedUntilNs.put(one.host, System.nanoTime() + BUSY_NS);
+    void busy(One process) {
+        drop(process);
+        backoffUntilNs.put(process.host, System.nanoTime() + BUSY_BACKOFF_NS);
     }
 
     /** Removes a process that its node cannot run, and backs off. Returns whether the reason is new for that node. */
-    boolean refused(One one, String reason) {
-        drop(one);
-        closedUntilNs.put(one.host, System.nanoTime() + UNFIT_NS);
-        return !reason.equals(refusals.put(one.host, reason));
+    boolean refused(One process, String reason) {
+        drop(process);
+        backoffUntilNs.put(process.host, System.nanoTime() + UNFIT_BACKOFF_NS);
+        return !reason.equals(refusals.put(process.host, reason));
     }
 
     /** The reason of each node that refused a process. */
@@ -192,18 +192,18 @@ final class ProcessPool {
 
     /** Whether every reachable node has refused for a reason other than being busy. */
     boolean allRefuse() {
-        return crew.isEmpty() && refusals.keySet().containsAll(hosts);
+        return processes.isEmpty() && refusals.keySet().containsAll(hosts);
     }
 
     /**
      * Returns the reason why the job waits, or {@code Reason.NONE} if it has a process.
      *
-     * @param full the reason to return if nodes exist but none runs a process
+     * @param noCapacityReason the reason to return if nodes exist but none runs a process
      */
-    Reason obstacle(Reason full) {
-        if (!crew.isEmpty()) {
+    Reason waitReason(Reason noCapacityReason) {
+        if (!processes.isEmpty()) {
             return Reason.NONE;
         }
-        return hosts.isEmpty() ? ReasonCode.NO_WORKER_NODE.of() : full;
+        return hosts.isEmpty() ? ReasonCode.NO_WORKER_NODE.of() : noCapacityReason;
     }
 }

@@ -47,10 +47,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
      * The job fails if more processes than this exit in a row without an answer, since the work is then the likely
      * cause.
      */
-    static final int MOST_LOST = 8;
+    static final int MAX_CONSECUTIVE_LOSSES = 8;
 
-    private static final Duration LOOK = Duration.ofMillis(500);
-    private static final long LOG_NS = Duration.ofSeconds(5).toNanos();
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final long LOG_INTERVAL_NS = Duration.ofSeconds(5).toNanos();
 
     interface Message {}
 
@@ -75,7 +75,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     /** Creates the job, or throws if it cannot start. */
     interface Maker {
-        ProcessPoolJob make(Beginning beginning) throws IOException;
+        ProcessPoolJob create(Beginning setup) throws IOException;
     }
 
     /** An action that does file I/O. */
@@ -84,29 +84,29 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     final RunRequest request;
-    private final String who;
+    private final String eventPrefix;
     private final Clock clock;
     private final CleaningEvents events;
-    private final Consumer<RunNews> news;
-    private final Supplier<ActorRef<Report>> ears;
+    private final Consumer<RunNews> eventSink;
+    private final Supplier<ActorRef<Report>> listenerFactory;
     private Set<ActorRef<Order>> hosts = Set.of();
     /** Null while there is nothing to do. */
-    private ProcessPool crew;
+    private ProcessPool pool;
 
-    private int crews;
+    private int poolCount;
     private Reason waiting = Reason.NONE;
     private int lost;
-    private long told = -1;
+    private long reportedDone = -1;
     private long loggedNs = System.nanoTime();
     private boolean ended;
 
     /** Locks the job's folder and creates the job. Reports a failure to the scheduler. */
-    static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock, Maker maker) {
+    static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock, Maker factory) {
         Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             CleaningEvents events = null;
             try {
                 events = CleaningEvents.open(request.dir(), request.fence());
-                return maker.make(new Beginning(context, timers, request, events, watcher, clock));
+                return factory.create(new Beginning(context, timers, request, events, watcher, clock));
             } catch (IOException | RuntimeException e) {
                 context.getLog().debug("job {} cannot start", request.job(), e);
                 if (events != null) {
@@ -120,20 +120,20 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
                 RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
     }
 
-    /** @param who the prefix of process event types, such as {@code evaluator} */
-    ProcessPoolJob(Beginning beginning, String who) {
-        super(beginning.context());
-        ActorContext<Message> context = beginning.context();
-        this.request = beginning.request();
-        this.who = who;
-        this.clock = beginning.clock();
-        this.events = beginning.events();
-        this.news = new RunLog(request.dir(), clock).andThen(events).andThen(beginning.watcher());
-        this.ears = () -> context.spawnAnonymous(Behaviors.receiveMessage(report -> {
+    /** @param eventPrefix the prefix of process event types, such as {@code evaluator} */
+    ProcessPoolJob(Beginning setup, String eventPrefix) {
+        super(setup.context());
+        ActorContext<Message> context = setup.context();
+        this.request = setup.request();
+        this.eventPrefix = eventPrefix;
+        this.clock = setup.clock();
+        this.events = setup.events();
+        this.eventSink = new RunLog(request.dir(), clock).andThen(events).andThen(setup.watcher());
+        this.listenerFactory = () -> context.spawnAnonymous(Behaviors.receiveMessage(report -> {
             context.getSelf().tell(new Told(report));
             return Behaviors.same();
         }));
-        beginning.timers().startTimerWithFixedDelay(new Look(), LOOK);
+        setup.timers().startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
     }
 
     /** Subscribes to the list of nodes that can host processes. */
@@ -151,36 +151,36 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     // ---- subclass hooks
 
-    /** Called when a process has finished loading. {@code about} is the metadata that it reported. */
-    abstract void onReady(One one, String about) throws IOException;
+    /** Called when a process has finished loading. {@code metadata} is the metadata that it reported. */
+    abstract void onReady(One process, String metadata) throws IOException;
 
-    abstract void onAnswered(One one, Answered answer) throws IOException;
+    abstract void onAnswered(One process, Answered answer) throws IOException;
 
     /** Assigns work to the process if it is idle. */
-    abstract void order(One one);
+    abstract void assignWork(One process);
 
     /** The unfinished part of the process's slice. */
-    abstract Optional<SampleTracker.Slice> owed(One one);
+    abstract Optional<SampleTracker.Slice> outstanding(One process);
 
     /** The number of unassigned slices. */
-    abstract int open();
+    abstract int unassignedCount();
 
     /** Requeues the unfinished work of a lost process. */
-    abstract void lost(One one);
+    abstract void lost(One process);
 
     /** Called when no node can do the remaining work. */
-    abstract void impossible(String reason);
+    abstract void onNoUsableNode(String reason);
 
     /** The number of finished units. */
     abstract long done();
 
-    abstract void tell();
+    abstract void reportProgress();
 
     /** The waiting reason to report if nodes exist but none runs a process. */
-    abstract Reason full();
+    abstract Reason noCapacityReason();
 
     /** How many processes may run at a time. */
-    int mostProcesses() {
+    int maxProcesses() {
         return request.recipe().spec().cluster().maxWorkers();
     }
 
@@ -193,7 +193,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     /** Called with the result when the job ends. */
-    void onEnd(RunUpdate result, boolean goesOn) {}
+    void onEnd(RunUpdate result, boolean suspended) {}
 
     /** Releases resources when the actor stops. */
     void close() throws IOException {}
@@ -201,33 +201,33 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     // ---- processes
 
     /** Creates a new process pool for the recipe. */
-    final void hire(Supplier<String> recipe) {
+    final void startPool(Supplier<String> recipe) {
         lost = 0;
-        crews++;
-        crew = new ProcessPool(
-                request.job() + "-" + request.fence() + "-" + crews, recipe, mostProcesses(), ears, request.confined());
-        crew.hosts(hosts);
+        poolCount++;
+        pool = new ProcessPool(
+                request.job() + "-" + request.fence() + "-" + poolCount, recipe, maxProcesses(), listenerFactory, request.confined());
+        pool.hosts(hosts);
     }
 
-    final void dismiss() {
-        if (crew != null) {
-            crew.all().forEach(one -> getContext().stop(one.ear()));
+    final void stopProcesses() {
+        if (pool != null) {
+            pool.all().forEach(process -> getContext().stop(process.listener()));
         }
     }
 
     /** Discards the pool while there is no work. */
-    final void rest() {
-        crew = null;
+    final void clearPool() {
+        pool = null;
     }
 
-    final void joined(One one, Reason sentence) {
-        crew.ready(one);
-        say(who + "_joined", one.node(), sentence);
-        order(one);
+    final void joined(One process, Reason sentence) {
+        pool.ready(process);
+        emit(eventPrefix + "_joined", process.node(), sentence);
+        assignWork(process);
     }
 
-    final void assign(One one, SampleTracker.Slice slice) {
-        crew.order(one, slice);
+    final void assign(One process, SampleTracker.Slice slice) {
+        pool.order(process, slice);
     }
 
     /** Resets the count of consecutively lost processes. */
@@ -237,35 +237,35 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     /** Counts a process that exited without an answer, and returns whether the limit is exceeded. */
     final boolean tooManyLost() {
-        return ++lost > MOST_LOST;
+        return ++lost > MAX_CONSECUTIVE_LOSSES;
     }
 
-    final void refused(One one, String reason) {
-        getContext().stop(one.ear());
-        boolean worked = owed(one).isPresent();
-        lost(one);
-        if (worked && tooManyLost()) {
+    final void refused(One process, String reason) {
+        getContext().stop(process.listener());
+        boolean hadWork = outstanding(process).isPresent();
+        lost(process);
+        if (hadWork && tooManyLost()) {
             fail(lost + " processes in a row failed without a result, the last because " + reason);
             return;
         }
-        if (crew.refused(one, reason)) {
-            say(who + "_refused", one.node(), reason);
+        if (pool.refused(process, reason)) {
+            emit(eventPrefix + "_refused", process.node(), reason);
         }
-        if (crew.allRefuse()) {
-            impossible(reason);
+        if (pool.allRefuse()) {
+            onNoUsableNode(reason);
         }
     }
 
     /** The reason of each node that refused a process. */
     final Collection<String> refusals() {
-        return crew.refusals();
+        return pool.refusals();
     }
 
-    private void drop(One one, String reason) {
-        crew.drop(one);
-        getContext().stop(one.ear());
-        lost(one);
-        say(who + "_lost", one.node(), reason);
+    private void drop(One process, String reason) {
+        pool.drop(process);
+        getContext().stop(process.listener());
+        lost(process);
+        emit(eventPrefix + "_lost", process.node(), reason);
     }
 
     // ---- messages
@@ -273,11 +273,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     /** The message handlers, which subclasses may extend. */
     ReceiveBuilder<Message> messages() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onAsked)
+                .onMessage(Asked.class, this::onRequest)
                 .onMessage(Hosts.class, this::onHosts)
                 .onMessage(HostGone.class, this::onHostGone)
-                .onMessage(Told.class, this::onTold)
-                .onMessage(Look.class, this::onLook)
+                .onMessage(Told.class, this::onReport)
+                .onMessage(Look.class, this::onPoll)
                 .onSignal(PostStop.class, this::onPostStop);
     }
 
@@ -286,113 +286,113 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return messages().build();
     }
 
-    private Behavior<Message> onAsked(Asked asked) {
-        if (RunCommand.isEnd(asked.command()) && !ended) {
-            say("stopped", "", ReasonCode.WORK_STOPPED.of());
-            end(new RunUpdate.Stopped(done()), asked.command() instanceof RunCommand.Suspend);
+    private Behavior<Message> onRequest(Asked message) {
+        if (RunCommand.isEnd(message.command()) && !ended) {
+            emit("stopped", "", ReasonCode.WORK_STOPPED.of());
+            end(new RunUpdate.Stopped(done()), message.command() instanceof RunCommand.Suspend);
         }
         return this;
     }
 
     private Behavior<Message> onHosts(Hosts hosts) {
         this.hosts = hosts.reachable();
-        if (crew != null) {
-            crew.hosts(this.hosts);
+        if (pool != null) {
+            pool.hosts(this.hosts);
         }
         return this;
     }
 
     private Behavior<Message> onHostGone(HostGone gone) {
-        if (crew != null) {
-            crew.gone(gone.host()).forEach(one -> drop(one, "its node left the cluster"));
+        if (pool != null) {
+            pool.processesOn(gone.host()).forEach(process -> drop(process, "its node left the cluster"));
         }
         return this;
     }
 
-    private Behavior<Message> onTold(Told message) {
+    private Behavior<Message> onReport(Told message) {
         Report report = message.report();
-        One one = crew == null ? null : crew.find(report.process());
-        if (one == null || ended || closing()) {
+        One process = pool == null ? null : pool.find(report.process());
+        if (process == null || ended || closing()) {
             return this;
         }
         if (report instanceof Ready ready) {
-            if (!one.ready()) {
-                guarded(() -> onReady(one, ready.about()));
+            if (!process.ready()) {
+                guarded(() -> onReady(process, ready.about()));
             }
         } else if (report instanceof Answered answer) {
-            guarded(() -> onAnswered(one, answer));
+            guarded(() -> onAnswered(process, answer));
         } else if (report instanceof Ended end) {
-            onEnded(one, end);
+            onEnded(process, end);
         }
         return this;
     }
 
-    private void onEnded(One one, Ended end) {
-        if (end.why() == Why.BUSY || (end.why() == Why.UNFIT && crew.outdated(one))) {
-            crew.busy(one);
-            getContext().stop(one.ear());
-            lost(one);
+    private void onEnded(One process, Ended end) {
+        if (end.why() == Why.BUSY || (end.why() == Why.UNFIT && pool.outdated(process))) {
+            pool.busy(process);
+            getContext().stop(process.listener());
+            lost(process);
         } else if (end.why() == Why.UNFIT) {
-            refused(one, end.reason());
+            refused(process, end.reason());
         } else {
             boolean tooMany = tooManyLost();
-            drop(one, end.reason());
+            drop(process, end.reason());
             if (tooMany) {
                 fail(lost + " processes in a row exited without a result, the last because " + end.reason());
             }
         }
     }
 
-    private Behavior<Message> onLook(Look look) {
+    private Behavior<Message> onPoll(Look poll) {
         if (ended) {
             return this;
         }
-        if (crew == null) {
+        if (pool == null) {
             idle();
             return this;
         }
         if (!closing()) {
-            crew.all().stream().filter(One::ready).forEach(this::order);
+            pool.all().stream().filter(One::ready).forEach(this::assignWork);
         }
-        if (!closing() && !ended && crew != null) {
+        if (!closing() && !ended && pool != null) {
             long nowNs = System.nanoTime();
-            crew.repeat(nowNs, this::owed);
-            crew.grow(nowNs, open()).forEach(host -> getContext().watchWith(host, new HostGone(host)));
-            await(crew.obstacle(full()));
+            pool.resendOrders(nowNs, this::outstanding);
+            pool.grow(nowNs, unassignedCount()).forEach(host -> getContext().watchWith(host, new HostGone(host)));
+            reportWaiting(pool.waitReason(noCapacityReason()));
         }
         if (!ended) {
-            tell();
+            reportProgress();
         }
         return this;
     }
 
     // ---- reporting
 
-    final void await(Reason obstacle) {
-        if (!obstacle.equals(waiting)) {
-            waiting = obstacle;
-            request.replyTo().tell(new RunUpdate.Waiting(obstacle));
+    final void reportWaiting(Reason reason) {
+        if (!reason.equals(waiting)) {
+            waiting = reason;
+            request.replyTo().tell(new RunUpdate.Waiting(reason));
         }
     }
 
     /** Reports progress to the scheduler, and at intervals to the log. */
-    final void tell(long done, long total, String sentence) {
-        if (done != told) {
-            told = done;
+    final void reportProgress(long done, long total, String sentence) {
+        if (done != reportedDone) {
+            reportedDone = done;
             request.replyTo().tell(new RunUpdate.Cleaned(done, total, null, Reason.NONE));
-            if (System.nanoTime() - loggedNs >= LOG_NS) {
+            if (System.nanoTime() - loggedNs >= LOG_INTERVAL_NS) {
                 loggedNs = System.nanoTime();
-                say(RunNews.Told.PROGRESS, "", sentence);
+                emit(RunNews.Told.PROGRESS, "", sentence);
             }
         }
     }
 
-    final void say(String type, String node, String text) {
-        say(type, node, Reason.plain(text));
+    final void emit(String type, String node, String text) {
+        emit(type, node, Reason.plain(text));
     }
 
-    final void say(String type, String node, Reason sentence) {
-        news.accept(new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, node, sentence));
+    final void emit(String type, String node, Reason sentence) {
+        eventSink.accept(new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, node, sentence));
     }
 
     // ---- shutdown
@@ -416,7 +416,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     final void fail(Reason reason) {
         if (!ended) {
-            say("failed", "", reason);
+            emit("failed", "", reason);
             end(new RunUpdate.Failed(done(), reason));
         }
     }
@@ -425,11 +425,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         end(result, false);
     }
 
-    /** @param goesOn whether another node resumes the job immediately */
-    private void end(RunUpdate result, boolean goesOn) {
+    /** @param suspended whether another node resumes the job immediately */
+    private void end(RunUpdate result, boolean suspended) {
         ended = true;
-        dismiss();
-        onEnd(result, goesOn);
+        stopProcesses();
+        onEnd(result, suspended);
         request.replyTo().tell(result);
     }
 

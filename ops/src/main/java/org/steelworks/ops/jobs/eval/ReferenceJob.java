@@ -66,7 +66,7 @@ public final class ReferenceJob extends ProcessPoolJob {
                     run.withReplyTo(context.getSelf()),
                     watcher,
                     clock,
-                    beginning -> new ReferenceJob(beginning, pairs, result));
+                    setup -> new ReferenceJob(setup, pairs, result));
             context.watchWith(
                     context.spawn(job, "job", DispatcherSelector.blocking()),
                     new RunUpdate.Failed(0, "the reference pass crashed: see the node's log, then resume the run"));
@@ -82,8 +82,8 @@ public final class ReferenceJob extends ProcessPoolJob {
 
     private static Behavior<RunUpdate> relay(
             RunUpdate update, ActorRef<RunUpdate> scheduler, CompletableFuture<?> result) {
-        if (update instanceof RunUpdate.Cleaned at) {
-            scheduler.tell(new RunUpdate.Waiting(ReasonCode.SCORING_PAIRS.of(at.unitsDone(), at.unitsTotal())));
+        if (update instanceof RunUpdate.Cleaned progress) {
+            scheduler.tell(new RunUpdate.Waiting(ReasonCode.SCORING_PAIRS.of(progress.unitsDone(), progress.unitsTotal())));
         } else if (update instanceof RunUpdate.Waiting) {
             scheduler.tell(update);
         } else {
@@ -96,9 +96,9 @@ public final class ReferenceJob extends ProcessPoolJob {
         return Behaviors.same();
     }
 
-    private ReferenceJob(Beginning beginning, ReferencePass.Pairs pairs, CompletableFuture<ReferencePass.Scored> result)
+    private ReferenceJob(Beginning setup, ReferencePass.Pairs pairs, CompletableFuture<ReferencePass.Scored> result)
             throws IOException {
-        super(beginning, "scorer");
+        super(setup, "scorer");
         this.pairs = pairs;
         this.result = result;
         this.pairBytes = Math.toIntExact(Files.size(pairs.file()) / pairs.count());
@@ -111,7 +111,7 @@ public final class ReferenceJob extends ProcessPoolJob {
                         RunFilesHost.create(source, pairs.file().getParent(), model),
                         "files",
                         DispatcherSelector.blocking());
-        hire(new ReferenceWork(
+        startPool(new ReferenceWork(
                 source.value(),
                 model,
                 ReferenceScorer.Settings.of(request.recipe().training()),
@@ -120,14 +120,14 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    int mostProcesses() {
+    int maxProcesses() {
         return Math.max(1, request.workers());
     }
 
     @Override
-    void onReady(One one, String about) throws IOException {
+    void onReady(One process, String metadata) throws IOException {
         Digest128 offered =
-                Digest128.combine(List.of(pairs.digest(), Digest128.of(StandardCharsets.UTF_8.encode(about))));
+                Digest128.combine(List.of(pairs.digest(), Digest128.of(StandardCharsets.UTF_8.encode(metadata))));
         if (key == null) {
             key = offered;
             BitSet saved = new BitSet();
@@ -135,25 +135,25 @@ public final class ReferenceJob extends ProcessPoolJob {
                 saved.set(pair, scores.get(pair, key).isPresent());
             }
             tracker = new SampleTracker(
-                    Map.of(TASK, pairs.count()), Map.of(), mostProcesses(), (task, pair) -> saved.get(pair.intValue()));
+                    Map.of(TASK, pairs.count()), Map.of(), maxProcesses(), (task, pair) -> saved.get(pair.intValue()));
         }
         if (key.equals(offered)) {
-            joined(one, ReasonCode.SCORING_PAIRS.of(done(), pairs.count()));
+            joined(process, ReasonCode.SCORING_PAIRS.of(done(), pairs.count()));
             endIfDone();
         } else {
             refused(
-                    one,
+                    process,
                     "the node's fingerprint or reference model differs from that of the scores so far;"
                             + " to start again with it, stop and resume the run");
         }
     }
 
     @Override
-    void onAnswered(One one, EvalProtocol.Answered answer) throws IOException {
-        if (tracker.answered(one.name(), answer.sample()).isPresent()) {
+    void onAnswered(One process, EvalProtocol.Answered answer) throws IOException {
+        if (tracker.answered(process.name(), answer.sample()).isPresent()) {
             scores.put(answer.sample(), key, ReferenceWork.scores(answer.line()));
             progressed();
-            order(one);
+            assignWork(process);
             endIfDone();
         }
     }
@@ -165,18 +165,18 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    void onEnd(RunUpdate update, boolean goesOn) {
+    void onEnd(RunUpdate update, boolean suspended) {
         if (update instanceof RunUpdate.Finished) {
             result.complete(new ReferencePass.Scored(pairs, key));
         }
     }
 
     @Override
-    void order(One one) {
-        tracker.deal(one.name())
+    void assignWork(One process) {
+        tracker.assign(process.name())
                 .ifPresent(slice -> guarded(() -> {
-                    tokens.put(one.name(), read(slice));
-                    assign(one, owed(one).orElseThrow());
+                    tokens.put(process.name(), read(slice));
+                    assign(process, outstanding(process).orElseThrow());
                 }));
     }
 
@@ -191,20 +191,20 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    Optional<SampleTracker.Slice> owed(One one) {
-        return Optional.ofNullable(tokens.get(one.name())).flatMap(text -> tracker.owed(one.name())
+    Optional<SampleTracker.Slice> outstanding(One process) {
+        return Optional.ofNullable(tokens.get(process.name())).flatMap(text -> tracker.outstanding(process.name())
                 .map(slice -> new SampleTracker.Slice(text, slice.from(), slice.to())));
     }
 
     @Override
-    int open() {
-        return tracker == null ? mostProcesses() : tracker.waiting();
+    int unassignedCount() {
+        return tracker == null ? maxProcesses() : tracker.waiting();
     }
 
     @Override
-    void lost(One one) {
-        if (tokens.remove(one.name()) != null) {
-            tracker.lost(one.name());
+    void lost(One process) {
+        if (tokens.remove(process.name()) != null) {
+            tracker.lost(process.name());
         }
     }
 
@@ -213,7 +213,7 @@ public final class ReferenceJob extends ProcessPoolJob {
      * workers.
      */
     @Override
-    void impossible(String reason) {
+    void onNoUsableNode(String reason) {
         if (tracker == null) {
             fail("no node can score the DPO reference model: " + reason);
         }
@@ -225,9 +225,9 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    void tell() {
+    void reportProgress() {
         if (tracker != null) {
-            tell(
+            reportProgress(
                     done(),
                     pairs.count(),
                     ReasonCode.SCORING_PAIRS.of(done(), pairs.count()).english());
@@ -235,11 +235,11 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    Reason full() {
+    Reason noCapacityReason() {
         return refusals().stream()
                 .sorted()
                 .findFirst()
-                .map(why -> ReasonCode.SCORING_WAITS.of().with(Reason.plain(why)))
+                .map(reason -> ReasonCode.SCORING_WAITS.of().with(Reason.plain(reason)))
                 .orElse(ReasonCode.SCORING_WAITS.of());
     }
 

@@ -44,18 +44,18 @@ record ReferenceWork(String source, String model, ReferenceScorer.Settings setti
     }
 
     /** Loads the model, then serves requests until interrupted. */
-    void answer(VerifyWork.Asks asks, Consumer<String> answers) throws IOException, InterruptedException {
+    void answer(VerifyWork.Asks requests, Consumer<String> replies) throws IOException, InterruptedException {
         try (ReferenceScorer scorer = new ReferenceScorer(settings, Path.of(model))) {
-            answers.accept(EvalMain.ABOUT + scorer.identity());
+            replies.accept(EvalMain.ABOUT + scorer.identity());
             int[] pair = new int[pairBytes / Integer.BYTES];
             while (true) {
-                EvalMain.Ask ask = asks.next();
+                EvalMain.Ask request = requests.next();
                 IntBuffer tokens =
-                        ByteBuffer.wrap(Base64.getDecoder().decode(ask.task())).asIntBuffer();
-                for (long number = ask.from(); number < ask.to(); number++) {
-                    tokens.get(tokens.limit() - (int) (ask.to() - number) * pair.length, pair);
+                        ByteBuffer.wrap(Base64.getDecoder().decode(request.task())).asIntBuffer();
+                for (long number = request.from(); number < request.to(); number++) {
+                    tokens.get(tokens.limit() - (int) (request.to() - number) * pair.length, pair);
                     double[] scores = scorer.score(pair, 2);
-                    answers.accept(EvalMain.SAMPLE + number + " " + Double.toHexString(scores[0]) + " "
+                    replies.accept(EvalMain.SAMPLE + number + " " + Double.toHexString(scores[0]) + " "
                             + Double.toHexString(scores[1]));
                 }
             }

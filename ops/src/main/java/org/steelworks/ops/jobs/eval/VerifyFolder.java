@@ -46,20 +46,20 @@ public final class VerifyFolder {
     /** Opens the folder. If the recipe sets no last step, the first call uses the ledger's newest step. */
     static VerifyFolder open(JobId job, Recipe submitted, Path dir) throws IOException {
         Path pinned = dir.resolve(PINNED);
-        VerificationSpec asked = submitted.verification();
-        Path run = Path.of(asked.run());
+        VerificationSpec requested = submitted.verification();
+        Path run = Path.of(requested.run());
         long to = Files.exists(pinned)
                 ? read(Files.readString(pinned), dir, Overrides.none())
                         .verification()
                         .to()
-                : LedgerReplay.last(run, asked.from(), asked.to() == 0 ? null : asked.to());
-        String identity = LedgerReplay.identity(run, asked.from(), to);
-        Path checkpoints = asked.checkpoints() == null ? LedgerReplay.checkpoints(run) : Path.of(asked.checkpoints());
+                : LedgerReplay.last(run, requested.from(), requested.to() == 0 ? null : requested.to());
+        String identity = LedgerReplay.identity(run, requested.from(), to);
+        Path checkpoints = requested.checkpoints() == null ? LedgerReplay.checkpoints(run) : Path.of(requested.checkpoints());
         HeldCheckpoints held = HeldCheckpoints.hold(checkpoints, to, job);
-        String place = held.place() == null
+        String checkpointsValue = held.path() == null
                 ? "null"
-                : TextNode.valueOf(held.place().toString()).toString();
-        List<String> overrides = List.of("verify.to=" + to, "verify.checkpoints=" + place);
+                : TextNode.valueOf(held.path().toString()).toString();
+        List<String> overrides = List.of("verify.to=" + to, "verify.checkpoints=" + checkpointsValue);
         Recipe recipe = read(submitted.resolvedYaml(), dir, new Overrides(overrides, Map.of()));
         return new VerifyFolder(dir, recipe, identity, held);
     }
@@ -96,11 +96,11 @@ public final class VerifyFolder {
 
     /** The stored verdicts, or none if the ledger has changed since. */
     List<VerifiedPart> verified() throws IOException {
-        Verdicts known = verdicts(dir);
-        return known.identity().equals(identity) ? known.parts() : List.of();
+        Verdicts stored = verdicts(dir);
+        return stored.identity().equals(identity) ? stored.parts() : List.of();
     }
 
-    void keep(List<VerifiedPart> parts) throws IOException {
+    void saveVerdicts(List<VerifiedPart> parts) throws IOException {
         Disk.replace(dir.resolve(VERDICTS), JSON.writeValueAsString(new Verdicts(identity, parts)));
     }
 

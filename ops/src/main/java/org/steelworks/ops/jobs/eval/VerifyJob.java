@@ -34,11 +34,11 @@ public final class VerifyJob extends ProcessPoolJob {
     private static final String STEPS = "steps";
 
     private final VerifyFolder folder;
-    private final VerifyTracker book;
+    private final VerifyTracker tracker;
     /** The fingerprint of each process, by process name. */
-    private final Map<String, Fingerprint> machines = new HashMap<>();
+    private final Map<String, Fingerprint> fingerprints = new HashMap<>();
     /** The refusal reasons that are fingerprint mismatches rather than faults. */
-    private final Set<String> otherBits = new HashSet<>();
+    private final Set<String> fingerprintMismatches = new HashSet<>();
 
     /**
      * Starts the job.
@@ -50,82 +50,82 @@ public final class VerifyJob extends ProcessPoolJob {
         return PreparedJob.launch(
                 request,
                 task,
-                planned -> ProcessPoolJob.launch(request, watcher, clock, beginning -> {
+                planned -> ProcessPoolJob.launch(request, watcher, clock, setup -> {
                     VerifyFolder folder = planned.folder();
                     folder.record(request.recipe());
-                    return new VerifyJob(beginning, folder, new VerifyTracker(planned.parts(), folder.verified()));
+                    return new VerifyJob(setup, folder, new VerifyTracker(planned.parts(), folder.verified()));
                 }));
     }
 
-    private VerifyJob(Beginning beginning, VerifyFolder folder, VerifyTracker book) {
-        super(beginning, "verifier");
+    private VerifyJob(Beginning setup, VerifyFolder folder, VerifyTracker tracker) {
+        super(setup, "verifier");
         this.folder = folder;
-        this.book = book;
+        this.tracker = tracker;
         String steps = "steps " + folder.spec().from() + " to " + folder.spec().to() + " of "
                 + folder.spec().run();
-        say("started", "", "verifies " + steps + " in " + (book.waiting() == 1 ? "1 part" : book.waiting() + " parts"));
-        hire(folder::recipe);
+        emit("started", "", "verifies " + steps + " in " + (tracker.waiting() == 1 ? "1 part" : tracker.waiting() + " parts"));
+        startPool(folder::recipe);
         findHosts();
-        guarded(this::lookAtEnd);
+        guarded(this::finishIfDecided);
     }
 
     @Override
-    void onReady(One one, String about) throws IOException {
-        EvalAbout theirs = EvalAbout.read(about);
-        if (!theirs.identity().equals(folder.identity())) {
+    void onReady(One process, String metadata) throws IOException {
+        EvalAbout reported = EvalAbout.read(metadata);
+        if (!reported.identity().equals(folder.identity())) {
             refused(
-                    one,
+                    process,
                     "ledger.jsonl or recipe.resolved.yaml in " + folder.spec().run()
                             + " differs between that node and the control node: both must see the same folder");
             return;
         }
-        machines.put(one.name(), new Fingerprint(theirs.device()));
-        if (!leftOut(one)) {
-            joined(one, ReasonCode.EVALUATOR_READY.of());
+        fingerprints.put(process.name(), new Fingerprint(reported.device()));
+        if (!rejectIfIncompatible(process)) {
+            joined(process, ReasonCode.EVALUATOR_READY.of());
         }
     }
 
     /** Rejects a process whose fingerprint matches none of the remaining parts, and returns whether it did. */
-    private boolean leftOut(One one) {
-        Optional<String> why = book.useless(machines.get(one.name()));
-        why.ifPresent(reason -> {
-            otherBits.add(reason);
-            refused(one, reason);
+    private boolean rejectIfIncompatible(One process) {
+        Optional<String> mismatch = tracker.incompatibility(fingerprints.get(process.name()));
+        mismatch.ifPresent(reason -> {
+            fingerprintMismatches.add(reason);
+            refused(process, reason);
         });
-        return why.isPresent();
+        return mismatch.isPresent();
     }
 
     @Override
-    void onAnswered(One one, Answered answer) throws IOException {
-        Optional<Part> part = book.owed(one.name());
+    void onAnswered(One process, Answered answer) throws IOException {
+        Optional<Part> part = tracker.outstanding(process.name());
         if (part.isEmpty()) {
             return;
         }
         if (answer.sample() == part.get().from()) {
-            book.computed(one.name(), Long.parseLong(answer.line()));
+            tracker.computed(process.name(), Long.parseLong(answer.line()));
             return;
         }
         VerifiedPart verdict = JSON.readValue(answer.line(), VerifiedPart.class);
-        if (book.verified(one.name(), verdict)) {
-            folder.keep(book.verdicts());
+        if (tracker.verified(process.name(), verdict)) {
+            folder.saveVerdicts(tracker.verdicts());
             progressed();
-            say(verdict.difference() == null ? "verified" : "step_differs", one.node(), verdict.sentence());
-            order(one);
-            lookAtEnd();
+            emit(verdict.difference() == null ? "verified" : "step_differs", process.node(), verdict.sentence());
+            assignWork(process);
+            finishIfDecided();
         }
     }
 
     @Override
-    void order(One one) {
-        book.deal(one.name(), machines.get(one.name())).ifPresent(part -> assign(one, slice(part)));
-        if (book.owed(one.name()).isEmpty()) {
-            leftOut(one);
+    void assignWork(One process) {
+        tracker.assign(process.name(), fingerprints.get(process.name())).ifPresent(part -> assign(process, slice(part)));
+        if (tracker.outstanding(process.name()).isEmpty()) {
+            rejectIfIncompatible(process);
         }
     }
 
     @Override
-    Optional<SampleTracker.Slice> owed(One one) {
-        return book.owed(one.name()).map(VerifyJob::slice);
+    Optional<SampleTracker.Slice> outstanding(One process) {
+        return tracker.outstanding(process.name()).map(VerifyJob::slice);
     }
 
     private static SampleTracker.Slice slice(Part part) {
@@ -133,64 +133,64 @@ public final class VerifyJob extends ProcessPoolJob {
     }
 
     @Override
-    int open() {
-        return book.waiting();
+    int unassignedCount() {
+        return tracker.waiting();
     }
 
     @Override
-    void lost(One one) {
-        book.lost(one.name());
-        machines.remove(one.name());
+    void lost(One process) {
+        tracker.lost(process.name());
+        fingerprints.remove(process.name());
     }
 
     @Override
-    void impossible(String reason) {
-        if (!book.some()) {
+    void onNoUsableNode(String reason) {
+        if (!tracker.anyReplayed()) {
             fail(ReasonCode.VERIFY_IMPOSSIBLE.of(folder.spec().run(), reason));
-        } else if (otherBits.containsAll(refusals())) {
-            book.passOver(reason);
+        } else if (fingerprintMismatches.containsAll(refusals())) {
+            tracker.skipUnmatchedChapters(reason);
             guarded(() -> {
-                folder.keep(book.verdicts());
-                lookAtEnd();
+                folder.saveVerdicts(tracker.verdicts());
+                finishIfDecided();
             });
         }
     }
 
-    private void lookAtEnd() {
-        if (ended() || !book.decided()) {
+    private void finishIfDecided() {
+        if (ended() || !tracker.decided()) {
             return;
         }
-        tell();
-        Optional<VerifiedPart> difference = book.firstDifference();
+        reportProgress();
+        Optional<VerifiedPart> difference = tracker.firstDifference();
         if (difference.isPresent()) {
             fail(difference.get().sentence());
-        } else if (!book.some()) {
+        } else if (!tracker.anyReplayed()) {
             fail("none of these steps could be recomputed: "
-                    + book.verdicts().get(0).notes());
+                    + tracker.verdicts().get(0).notes());
         } else {
-            say("ended", "", "all steps that could be recomputed match the ledger");
+            emit("ended", "", "all steps that could be recomputed match the ledger");
             end(new RunUpdate.Finished(done()));
         }
     }
 
     @Override
     long done() {
-        return book.done();
+        return tracker.done();
     }
 
     @Override
-    void tell() {
-        tell(done(), book.total(), done() + " of " + book.total() + " steps");
+    void reportProgress() {
+        reportProgress(done(), tracker.total(), done() + " of " + tracker.total() + " steps");
     }
 
     @Override
-    Reason full() {
+    Reason noCapacityReason() {
         return ReasonCode.VERIFY_WAITS.of();
     }
 
     @Override
-    void onEnd(RunUpdate result, boolean goesOn) {
-        if (!goesOn) {
+    void onEnd(RunUpdate result, boolean suspended) {
+        if (!suspended) {
             try {
                 folder.release();
             } catch (IOException e) {

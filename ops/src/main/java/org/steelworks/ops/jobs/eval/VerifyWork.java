@@ -17,7 +17,7 @@ import org.steelworks.ops.run.replay.VerifiedPart;
 
 /** The work of an {@link EvalMain} in a verification: it recomputes parts of a run, one at a time. */
 record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
-    private static final long TELL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long REPORT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Blocks until the next request arrives. */
     interface Asks {
@@ -25,14 +25,14 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
     }
 
     /** Reports the run's identity and this machine's fingerprint, then serves requests until interrupted. */
-    static void answer(VerificationSpec spec, Asks asks, Consumer<String> answers)
+    static void answer(VerificationSpec spec, Asks requests, Consumer<String> answers)
             throws IOException, InterruptedException {
         VerifyWork work = new VerifyWork(spec, answers);
-        LedgerReplay.Sight sight = LedgerReplay.look(work.run(), work.checkpoints(), spec.from(), spec.to());
+        LedgerReplay.Sight inspection = LedgerReplay.inspect(work.run(), work.checkpoints(), spec.from(), spec.to());
         answers.accept(EvalMain.ABOUT
-                + new EvalAbout(sight.identity(), sight.fingerprint().items(), Map.of(), Map.of()).write());
+                + new EvalAbout(inspection.identity(), inspection.fingerprint().items(), Map.of(), Map.of()).write());
         while (true) {
-            work.verify(asks.next());
+            work.verify(requests.next());
         }
     }
 
@@ -53,7 +53,7 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
         long last = part.to() - 1;
         List<LedgerReplay.Verdict> verdicts =
                 LedgerReplay.verify(run(), checkpoints(), part.from(), last, new Replay.Listener() {
-                    private long toldNs = System.nanoTime();
+                    private long reportedNs = System.nanoTime();
 
                     @Override
                     public void note(String sentence) {
@@ -63,8 +63,8 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
                     @Override
                     public void computed(long done, long total) {
                         long steps = done - total + part.to() - part.from();
-                        if (steps > 0 && System.nanoTime() - toldNs >= TELL_NS) {
-                            toldNs = System.nanoTime();
+                        if (steps > 0 && System.nanoTime() - reportedNs >= REPORT_INTERVAL_NS) {
+                            reportedNs = System.nanoTime();
                             answers.accept(EvalMain.SAMPLE + part.from() + " " + steps);
                         }
                     }

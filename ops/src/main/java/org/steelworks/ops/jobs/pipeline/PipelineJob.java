@@ -38,9 +38,9 @@ import org.steelworks.ops.run.files.RunNews;
  * saved state. Writes files, so spawn it on the blocking dispatcher.
  */
 public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
-    private static final Duration LOOK = Duration.ofMillis(500);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final int PAGE = 200;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(10);
+    private static final int PAGE_SIZE = 200;
 
     sealed interface Message {}
 
@@ -57,21 +57,21 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private final Clock clock;
 
     private final CleaningEvents events;
-    private final Consumer<RunNews> news;
+    private final Consumer<RunNews> eventSink;
     private final PipelineStages stages;
     private int stage;
     /** The latest view of the current stage's job; null until it is found or submitted. */
     private JobView job;
     /** The view of the pipeline job itself. */
-    private JobView own;
+    private JobView pipelineJob;
 
     private boolean searched;
-    private boolean followed;
-    private boolean asking;
+    private boolean seenActive;
+    private boolean requestPending;
     private boolean stopping;
     private boolean ended;
-    private Reason told = Reason.NONE;
-    private String obstacle = "";
+    private Reason reportedProgress = Reason.NONE;
+    private String waitReason = "";
 
     /**
      * Starts the job.
@@ -105,40 +105,40 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         this.clock = clock;
 
         this.events = events;
-        this.news = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
+        this.eventSink = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
         this.stages = new PipelineStages(request.recipe(), request.dir());
-        say("started", request.resume() ? "resumed: finished stages are kept" : stages.count() + " stages");
-        timers.startTimerWithFixedDelay(new Look(), LOOK);
+        emit("started", request.resume() ? "resumed: finished stages are kept" : stages.count() + " stages");
+        timers.startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
         context.getSelf().tell(new Look());
     }
 
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onAsked)
-                .onMessage(Look.class, this::onLook)
+                .onMessage(Asked.class, this::onRequest)
+                .onMessage(Look.class, this::onPoll)
                 .onMessage(Resolved.class, this::onResolved)
                 .onMessage(Answered.class, this::onAnswered)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
     }
 
-    private Behavior<Message> onAsked(Asked asked) {
-        if (asked.command() instanceof RunCommand.Suspend && !ended) {
+    private Behavior<Message> onRequest(Asked message) {
+        if (message.command() instanceof RunCommand.Suspend && !ended) {
             // the scheduler suspends and resumes the stage's job separately
             end(new RunUpdate.Stopped(stage));
-        } else if (asked.command() instanceof RunCommand.Stop) {
+        } else if (message.command() instanceof RunCommand.Stop) {
             stopping = true;
         }
         return this;
     }
 
-    private Behavior<Message> onLook(Look look) {
-        if (asking || ended) {
+    private Behavior<Message> onPoll(Look poll) {
+        if (requestPending || ended) {
             return this;
         }
         if (!searched) {
-            own = null;
+            pipelineJob = null;
             list(null);
         } else if (job == null) {
             act();
@@ -150,22 +150,22 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     }
 
     private void list(JobId after) {
-        ask(replyTo -> new JobScheduler.ListJobs(after, PAGE, replyTo));
+        ask(replyTo -> new JobScheduler.ListJobs(after, PAGE_SIZE, replyTo));
     }
 
-    private void ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> question) {
-        asking = true;
+    private void ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> requestFactory) {
+        requestPending = true;
         getContext()
                 .ask(
                         JobAnswer.class,
                         request.jobs(),
-                        PATIENCE,
-                        question::apply,
+                        ASK_TIMEOUT,
+                        requestFactory::apply,
                         (answer, failure) -> new Answered(answer));
     }
 
     private Behavior<Message> onAnswered(Answered answered) {
-        asking = false;
+        requestPending = false;
         if (ended || answered.answer() == null) {
             return this;
         }
@@ -173,7 +173,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             onRefused(refused);
             return this;
         }
-        wait("");
+        reportWaiting("");
         if (answered.answer() instanceof JobAnswer.Listed listed) {
             onListed(listed);
         } else if (answered.answer() instanceof JobAnswer.Found found) {
@@ -181,24 +181,24 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             act();
         } else if (answered.answer() instanceof JobAnswer.Accepted accepted) {
             if (accepted.created()) {
-                say(
+                emit(
                         "stage",
-                        "stage " + place() + " begins as job " + accepted.job().id());
+                        "stage " + stageLabel() + " begins as job " + accepted.job().id());
             }
             job = accepted.job();
-            followed = true;
-            tell();
+            seenActive = true;
+            reportProgress();
         }
         return this;
     }
 
     private void onListed(JobAnswer.Listed listed) {
         String folder = stages.folder(stage).toString();
-        for (JobView one : listed.jobs()) {
-            if (one.id().equals(request.job())) {
-                own = one;
-            } else if (one.dir().equals(folder)) {
-                job = one;
+        for (JobView candidate : listed.jobs()) {
+            if (candidate.id().equals(request.job())) {
+                pipelineJob = candidate;
+            } else if (candidate.dir().equals(folder)) {
+                job = candidate;
             }
         }
         if (listed.next() != null) {
@@ -212,25 +212,25 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     /** Retries after a transient refusal, and fails after any other. */
     private void onRefused(JobAnswer.Refused refused) {
         switch (refused.cause()) {
-            case QUEUE_FULL -> wait("stage " + place() + " cannot be submitted yet: " + refused.reason());
+            case QUEUE_FULL -> reportWaiting("stage " + stageLabel() + " cannot be submitted yet: " + refused.reason());
             case NOT_FOUND, WRONG_STATE -> {
                 job = null;
                 searched = false;
             }
-            default -> fail("stage " + place() + " is refused: " + refused.reason() + ". " + refused.hint());
+            default -> fail("stage " + stageLabel() + " is refused: " + refused.reason() + ". " + refused.hint());
         }
     }
 
     private void act() {
-        switch (StageRule.decide(job, followed, stopping)) {
+        switch (StageRule.decide(job, seenActive, stopping)) {
             case SUBMIT -> submit();
             case RESUME -> {
                 JobId id = job.id();
                 ask(replyTo -> new JobScheduler.Resume(id, replyTo));
             }
             case WATCH -> {
-                followed = true;
-                tell();
+                seenActive = true;
+                reportProgress();
             }
             case STOP -> {
                 JobId id = job.id();
@@ -238,37 +238,37 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             }
             case NEXT -> next();
             case STOPPED -> {
-                say("stopped", job == null ? "stopped on request" : "stopped with its stage, job " + job.id());
+                emit("stopped", job == null ? "stopped on request" : "stopped with its stage, job " + job.id());
                 end(new RunUpdate.Stopped(stage));
             }
             case FAILED ->
-                fail("stage " + place() + ", job " + job.id() + ", failed: " + job.reason()
+                fail("stage " + stageLabel() + ", job " + job.id() + ", failed: " + job.reason()
                         + "; fix the cause, then resume this job");
         }
     }
 
     private void submit() {
-        asking = true;
+        requestPending = true;
         getContext()
                 .pipeToSelf(ChildTasks.of(getContext().getSystem()).start(new StageText(stages, stage)), Resolved::new);
     }
 
     private Behavior<Message> onResolved(Resolved resolved) {
-        asking = false;
+        requestPending = false;
         if (ended || stopping) {
             return this;
         }
         if (resolved.failure() == null) {
             submit(resolved.recipe());
         } else {
-            fail("stage " + place() + " cannot begin: " + Futures.message(Futures.cause(resolved.failure())));
+            fail("stage " + stageLabel() + " cannot begin: " + Futures.message(Futures.cause(resolved.failure())));
         }
         return this;
     }
 
     private void submit(String text) {
-        String name = (own == null ? request.job().value() : own.name()) + " " + stages.name(stage);
-        int priority = own == null ? 0 : own.priority();
+        String name = (pipelineJob == null ? request.job().value() : pipelineJob.name()) + " " + stages.name(stage);
+        int priority = pipelineJob == null ? 0 : pipelineJob.priority();
         ask(replyTo -> new JobScheduler.Submit(
                 request.job() + "/" + stages.name(stage),
                 text,
@@ -277,19 +277,19 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                 stages.folder(stage).toString(),
                 name,
                 priority,
-                own == null || own.owner() == null ? null : own.owner().ofStages(),
+                pipelineJob == null || pipelineJob.owner() == null ? null : pipelineJob.owner().ofStages(),
                 request.inputs() == null ? null : request.inputs().with(request.dir()),
                 replyTo));
     }
 
     private void next() {
-        say("stage_ended", "stage " + place() + ", job " + job.id() + ", is done");
+        emit("stage_ended", "stage " + stageLabel() + ", job " + job.id() + ", is done");
         stage++;
         job = null;
         searched = false;
-        followed = false;
+        seenActive = false;
         if (stage == stages.count()) {
-            say("ended", "all " + stages.count() + " stages are done");
+            emit("ended", "all " + stages.count() + " stages are done");
             end(new RunUpdate.Finished(stage));
             return;
         }
@@ -297,32 +297,32 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     }
 
     /** The stage's display label, such as {@code 2 of 3 (sft)}. */
-    private String place() {
+    private String stageLabel() {
         return stage + 1 + " of " + stages.count() + " (" + stages.kind(stage).key() + ")";
     }
 
-    private void tell() {
+    private void reportProgress() {
         String done = job.state() == JobState.RUNNING
-                ? ", " + RunKind.ofJob(job.kind()).progress() + " " + job.step()
+                ? ", " + RunKind.ofJob(job.kind()).progressUnit() + " " + job.step()
                         + (job.steps() == 0 ? "" : " of " + job.steps())
                 : job.reason().isEmpty() ? "" : ": " + job.reason();
         Reason sentence = ReasonCode.STAGE_PROGRESS.of(
-                place(), job.id(), job.state().name().toLowerCase(Locale.ROOT) + done);
-        if (!sentence.equals(told)) {
-            told = sentence;
+                stageLabel(), job.id(), job.state().name().toLowerCase(Locale.ROOT) + done);
+        if (!sentence.equals(reportedProgress)) {
+            reportedProgress = sentence;
             request.replyTo().tell(new RunUpdate.Cleaned(stage, stages.count(), null, sentence));
         }
     }
 
-    private void wait(String reason) {
-        if (!reason.equals(obstacle)) {
-            obstacle = reason;
+    private void reportWaiting(String reason) {
+        if (!reason.equals(waitReason)) {
+            waitReason = reason;
             request.replyTo().tell(new RunUpdate.Waiting(reason));
         }
     }
 
     private void fail(String reason) {
-        say("failed", reason);
+        emit("failed", reason);
         end(new RunUpdate.Failed(stage, reason));
     }
 
@@ -340,8 +340,8 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         return this;
     }
 
-    private void say(String type, String sentence) {
-        news.accept(
+    private void emit(String type, String sentence) {
+        eventSink.accept(
                 new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, "", Reason.plain(sentence)));
     }
 }

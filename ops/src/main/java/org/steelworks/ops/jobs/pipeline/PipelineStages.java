@@ -50,25 +50,25 @@ public final class PipelineStages {
      * @throws RecipeException if that model is missing or incompatible with the recipe
      */
     public Recipe recipe(int stage, List<String> options) {
-        List<String> all = new ArrayList<>();
-        if (trainedBefore(stage) >= 0) {
+        List<String> overrides = new ArrayList<>();
+        if (previousTrainingStage(stage) >= 0) {
             String key = kind(stage) == RunKind.EVAL ? "eval.model" : "model.init";
-            all.add(key + "="
+            overrides.add(key + "="
                     + JsonNodeFactory.instance.textNode(
-                            folder(trainedBefore(stage)).toString()));
+                            folder(previousTrainingStage(stage)).toString()));
         }
-        all.addAll(options);
+        overrides.addAll(options);
         return RunRecipes.reader()
                 .forRun(folder(stage))
                 .read(
                         recipes.get(stage).resolvedYaml(),
                         "recipe of stage " + name(stage),
                         dir,
-                        new Overrides(all, Map.of()));
+                        new Overrides(overrides, Map.of()));
     }
 
     /** The closest earlier stage that trains a model, or -1. */
-    private int trainedBefore(int stage) {
+    private int previousTrainingStage(int stage) {
         int before = stage - 1;
         while (before >= 0 && !kind(before).trains()) {
             before--;

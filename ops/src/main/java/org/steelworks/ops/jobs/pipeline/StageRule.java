@@ -26,11 +26,11 @@ final class StageRule {
 
     /**
      * @param stage the current stage's job, or null
-     * @param followed whether that job has been active since the pipeline last started; if so, the pipeline stops or
+     * @param seenActive whether that job has been active since the pipeline last started; if so, the pipeline stops or
      *     fails with it
      * @param stopping whether the pipeline was asked to stop
      */
-    static Step decide(JobView stage, boolean followed, boolean stopping) {
+    static Step decide(JobView stage, boolean seenActive, boolean stopping) {
         if (stage == null) {
             return stopping ? Step.STOPPED : Step.SUBMIT;
         }
@@ -44,7 +44,7 @@ final class StageRule {
         if (stopping) {
             return Step.STOPPED;
         }
-        if (!followed) {
+        if (!seenActive) {
             return Step.RESUME;
         }
         return state == JobState.FAILED ? Step.FAILED : Step.STOPPED;

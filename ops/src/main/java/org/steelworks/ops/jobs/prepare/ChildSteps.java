@@ -37,10 +37,10 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
     private static final int HEAP_BYTES_PER_UNIT = 1792;
 
     /** Blocks until the job is planned. */
-    static ChildSteps of(JobTasks tasks, org.steelworks.core.spec.PrepareSpec wanted, Path dir) throws IOException {
+    static ChildSteps of(JobTasks tasks, org.steelworks.core.spec.PrepareSpec spec, Path dir) throws IOException {
         List<Unit> units = new ArrayList<>();
         long maxUnits = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_UNIT;
-        PlanTask.Result result = tasks.run(new PlanTask(wanted, dir, maxUnits), unit -> units.add((Unit) unit));
+        PlanTask.Result result = tasks.run(new PlanTask(spec, dir, maxUnits), unit -> units.add((Unit) unit));
         return new ChildSteps(tasks, result.plan().withUnits(units), result.recipe());
     }
 
@@ -119,7 +119,7 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
 
         @Override
         public PrepareReport run(TaskProgress progress) throws IOException {
-            return ReportFile.complete(out, planDigest).map(ChildSteps::totals).orElse(null);
+            return ReportFile.readIfComplete(out, planDigest).map(ChildSteps::totals).orElse(null);
         }
     }
 

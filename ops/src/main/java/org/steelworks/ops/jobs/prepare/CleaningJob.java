@@ -44,9 +44,9 @@ import org.steelworks.ops.run.files.RunNews;
  * that folder, so a relaunched job resumes.
  */
 public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
-    private static final Duration LOOK = Duration.ofMillis(500);
-    private static final Duration TRY_AGAIN = Duration.ofSeconds(5);
-    private static final long LOG_NS = Duration.ofSeconds(5).toNanos();
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
+    private static final long LOG_INTERVAL_NS = Duration.ofSeconds(5).toNanos();
     private static final String RECIPE = "recipe.resolved.yaml";
 
     sealed interface Message permits Asked, Planned, Look, Happened, Notice, Ended, TryAgain {}
@@ -76,13 +76,13 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     private final AtomicReference<PrepareProgress> newest = new AtomicReference<>();
 
     private PrepareRun run;
-    private boolean stopAsked;
+    private boolean stopRequested;
     private long units;
-    private Reason heldUp = Reason.NONE;
+    private Reason waitReason = Reason.NONE;
     /** The last logged waiting reason, so that a busy cluster does not flood the log. */
-    private Reason said = Reason.NONE;
+    private Reason loggedWaitReason = Reason.NONE;
 
-    private long loggedNs = System.nanoTime() - LOG_NS;
+    private long loggedNs = System.nanoTime() - LOG_INTERVAL_NS;
 
     /**
      * Starts the job. The actor blocks while it writes its log and events.
@@ -121,8 +121,8 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         this.tasks = new JobTasks(context.getSystem(), request);
         this.events = events;
         this.news = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
-        timers.startTimerWithFixedDelay(new Look(), LOOK);
-        say("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : ReasonCode.PREPARE_STARTS.of());
+        timers.startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
+        emit("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : ReasonCode.PREPARE_STARTS.of());
         plan();
     }
 
@@ -138,20 +138,20 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onAsked)
+                .onMessage(Asked.class, this::onRequest)
                 .onMessage(Planned.class, this::onPlanned)
-                .onMessage(Look.class, this::onLook)
+                .onMessage(Look.class, this::onPoll)
                 .onMessage(Notice.class, this::onNotice)
-                .onMessage(Happened.class, this::onHappened)
+                .onMessage(Happened.class, this::onNodeEvent)
                 .onMessage(Ended.class, this::onEnded)
-                .onMessage(TryAgain.class, this::onTryAgain)
+                .onMessage(TryAgain.class, this::onRetry)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
     }
 
-    private Behavior<Message> onAsked(Asked asked) {
-        if (RunCommand.isEnd(asked.command())) {
-            stopAsked = true;
+    private Behavior<Message> onRequest(Asked message) {
+        if (RunCommand.isEnd(message.command())) {
+            stopRequested = true;
             if (run == null) {
                 // planning writes no output, so the job need not wait for its end
                 tasks.cancel();
@@ -181,7 +181,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     }
 
     private Behavior<Message> onPlanned(Planned planned) {
-        if (stopAsked) {
+        if (stopRequested) {
             return this;
         }
         if (planned.failure() != null) {
@@ -190,7 +190,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         }
         ChildSteps steps = planned.steps();
         PrepareSpec spec = steps.planned().spec();
-        say(
+        emit(
                 "planned",
                 "",
                 ReasonCode.PREPARE_PLANNED.of(
@@ -208,67 +208,67 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
             }
 
             @Override
-            public void node(NodeNews what) {
-                self.tell(new Happened(what));
+            public void node(NodeNews event) {
+                self.tell(new Happened(event));
             }
         });
         getContext().pipeToSelf(run.report(), Ended::new);
         return this;
     }
 
-    private Behavior<Message> onLook(Look look) {
+    private Behavior<Message> onPoll(Look poll) {
         PrepareProgress progress = newest.getAndSet(null);
         if (progress != null) {
-            tell(progress);
+            reportProgress(progress);
         }
         return this;
     }
 
-    private void tell(PrepareProgress progress) {
+    private void reportProgress(PrepareProgress progress) {
         units = progress.unitsDone();
         long nowNs = System.nanoTime();
-        JobView.Cleaning cleaning = pace.at(progress, nowNs);
-        Reason sentence = CleaningPace.sentence(cleaning).and(progress.finishing());
-        request.replyTo().tell(new RunUpdate.Cleaned(progress.unitsDone(), progress.unitsTotal(), cleaning, sentence));
-        if (!progress.heldUp().equals(heldUp)) {
-            heldUp = progress.heldUp();
-            request.replyTo().tell(new RunUpdate.Waiting(heldUp));
-            if (!heldUp.isEmpty() && !heldUp.equals(said)) {
-                said = heldUp;
-                say("waiting", "", heldUp);
+        JobView.Cleaning stats = pace.at(progress, nowNs);
+        Reason sentence = CleaningPace.sentence(stats).and(progress.finishing());
+        request.replyTo().tell(new RunUpdate.Cleaned(progress.unitsDone(), progress.unitsTotal(), stats, sentence));
+        if (!progress.heldUp().equals(waitReason)) {
+            waitReason = progress.heldUp();
+            request.replyTo().tell(new RunUpdate.Waiting(waitReason));
+            if (!waitReason.isEmpty() && !waitReason.equals(loggedWaitReason)) {
+                loggedWaitReason = waitReason;
+                emit("waiting", "", waitReason);
             }
         }
-        if (nowNs - loggedNs >= LOG_NS) {
+        if (nowNs - loggedNs >= LOG_INTERVAL_NS) {
             loggedNs = nowNs;
-            say(RunNews.Told.PROGRESS, "", sentence);
+            emit(RunNews.Told.PROGRESS, "", sentence);
         }
     }
 
     private Behavior<Message> onNotice(Notice notice) {
-        say("planned", "", notice.reason());
+        emit("planned", "", notice.reason());
         return this;
     }
 
-    private Behavior<Message> onHappened(Happened happened) {
+    private Behavior<Message> onNodeEvent(Happened event) {
         String type =
-                switch (happened.news().what()) {
+                switch (event.news().type()) {
                     case JOINED -> "node_joined";
                     case REFUSED -> "node_refused";
                     case LOST -> "node_lost";
                     case MOVED -> "unit_moved";
                     case FAILED -> "unit_failed";
                 };
-        say(type, happened.news().node(), happened.news().reason());
+        emit(type, event.news().node(), event.news().reason());
         return this;
     }
 
     private Behavior<Message> onEnded(Ended ended) {
-        onLook(new Look());
+        onPoll(new Look());
         run = null;
         if (ended.failure() == null) {
             PrepareReport report = ended.report();
-            warnOfLoss(report.text());
-            say(
+            warnOfDroppedText(report.text());
+            emit(
                     "ended",
                     "",
                     ReasonCode.PREPARE_DONE.of(
@@ -276,20 +276,20 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
                             CleaningPace.count(report.total().kept()),
                             CleaningPace.count(report.total().quarantined())));
             request.replyTo().tell(new RunUpdate.Finished(units));
-        } else if (stopAsked) {
+        } else if (stopRequested) {
             stopped();
         } else if (FailureText.cause(ended.failure()) instanceof OutputInUse inUse) {
             request.replyTo().tell(new RunUpdate.Waiting(inUse.getMessage()));
-            timers.startSingleTimer(new TryAgain(), TRY_AGAIN);
+            timers.startSingleTimer(new TryAgain(), RETRY_DELAY);
         } else {
             failed(ended.failure());
         }
         return this;
     }
 
-    private void warnOfLoss(DroppedText text) {
+    private void warnOfDroppedText(DroppedText text) {
         for (DroppedText.Cause cause : text.heavyCauses()) {
-            say(
+            emit(
                     "text_dropped",
                     "",
                     ReasonCode.PREPARE_TEXT_DROPPED.of(
@@ -302,8 +302,8 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         }
     }
 
-    private Behavior<Message> onTryAgain(TryAgain again) {
-        if (!stopAsked) {
+    private Behavior<Message> onRetry(TryAgain retry) {
+        if (!stopRequested) {
             request.replyTo().tell(new RunUpdate.Waiting(""));
             plan();
         }
@@ -311,18 +311,18 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     }
 
     private void stopped() {
-        say("stopped", "", ReasonCode.WORK_STOPPED.of());
+        emit("stopped", "", ReasonCode.WORK_STOPPED.of());
         request.replyTo().tell(new RunUpdate.Stopped(units));
     }
 
     private void failed(Throwable failure) {
         getContext().getLog().debug("job {} failed", request.job(), FailureText.cause(failure));
         Reason reason = Reason.plain(FailureText.of(failure));
-        say("failed", "", reason);
+        emit("failed", "", reason);
         request.replyTo().tell(new RunUpdate.Failed(units, reason));
     }
 
-    private void say(String type, String node, Reason sentence) {
+    private void emit(String type, String node, Reason sentence) {
         news.accept(new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, node, sentence));
     }
 }

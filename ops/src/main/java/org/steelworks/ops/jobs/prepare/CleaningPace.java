@@ -21,9 +21,9 @@ final class CleaningPace {
             firstBytes = progress.bytesDone();
             firstNs = nowNs;
         }
-        long mine = progress.bytesDone() - firstBytes;
-        long left = progress.bytesTotal() - progress.bytesDone();
-        Double secondsLeft = mine <= 0 ? null : (Double) ((nowNs - firstNs) / 1e9 / mine * left);
+        long bytesSinceStart = progress.bytesDone() - firstBytes;
+        long bytesLeft = progress.bytesTotal() - progress.bytesDone();
+        Double secondsLeft = bytesSinceStart <= 0 ? null : (Double) ((nowNs - firstNs) / 1e9 / bytesSinceStart * bytesLeft);
         return new JobView.Cleaning(
                 progress.bytesDone(),
                 progress.bytesTotal(),
@@ -34,16 +34,16 @@ final class CleaningPace {
     }
 
     /** Formats the progress for display. */
-    static Reason sentence(JobView.Cleaning cleaning) {
+    static Reason sentence(JobView.Cleaning stats) {
         return ReasonCode.PREPARE_PROGRESS.of(
-                String.format(Locale.ROOT, "%.1f", cleaning.bytesDone() / 1e6),
-                String.format(Locale.ROOT, "%.1f", cleaning.bytesTotal() / 1e6),
-                count(cleaning.documents()),
-                count(cleaning.kept()),
-                cleaning.nodes(),
-                cleaning.secondsLeft() == null
+                String.format(Locale.ROOT, "%.1f", stats.bytesDone() / 1e6),
+                String.format(Locale.ROOT, "%.1f", stats.bytesTotal() / 1e6),
+                count(stats.documents()),
+                count(stats.kept()),
+                stats.nodes(),
+                stats.secondsLeft() == null
                         ? ReasonCode.TIME_UNKNOWN.of()
-                        : ReasonCode.TIME_LEFT.of(Eta.text(cleaning.secondsLeft())));
+                        : ReasonCode.TIME_LEFT.of(Eta.text(stats.secondsLeft())));
     }
 
     static String count(long number) {

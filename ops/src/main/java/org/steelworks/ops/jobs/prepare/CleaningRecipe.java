@@ -43,8 +43,8 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
         }
         Path file = Path.of(nameOrFile);
         RecipeText text = new RecipeText(absolute(file), text(file));
-        OperatorRecipeReader.RecipeFile read = text.read();
-        return new CleaningRecipe(read.recipe(), text, read.digest(), read.unusedKeys());
+        OperatorRecipeReader.RecipeFile parsed = text.read();
+        return new CleaningRecipe(parsed.recipe(), text, parsed.digest(), parsed.unusedKeys());
     }
 
     /**
@@ -53,10 +53,10 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
      * @throws org.steelworks.data.clean.recipe.OperatorRecipeException if the recipe has no such operator
      */
     public CleaningRecipe without(List<String> skipped) {
-        OperatorRecipeReader.RecipeFile rest =
+        OperatorRecipeReader.RecipeFile remaining =
                 new OperatorRecipeReader.RecipeFile(operators, unusedKeys, digest).without(skipped);
         return new CleaningRecipe(
-                rest.recipe(), new RecipeText(text.file(), text.yaml(), skipped), rest.digest(), unusedKeys);
+                remaining.recipe(), new RecipeText(text.file(), text.yaml(), skipped), remaining.digest(), unusedKeys);
     }
 
     private static String absolute(Path file) {

@@ -12,8 +12,8 @@ import org.steelworks.data.read.unit.TextFiles;
 
 /** Builds input sets from the user's paths. Each set's name becomes the name of its output file. */
 public final class InputNames {
-    private static final int LONGEST = 80;
-    private static final Set<String> TAKEN = Set.of("quarantine", "trace", "report", "events");
+    private static final int MAX_NAME_LENGTH = 80;
+    private static final Set<String> RESERVED_NAMES = Set.of("quarantine", "trace", "report", "events");
 
     private InputNames() {}
 
@@ -34,7 +34,7 @@ public final class InputNames {
 
     /** One set per path, all with one recipe. */
     public static List<InputSet> sets(
-            List<Path> paths, RawFormat format, TextField textField, TextFiles texts, CleaningRecipe cleaning) {
+            List<Path> paths, RawFormat format, TextField textField, TextFiles textFiles, CleaningRecipe recipe) {
         List<String> names = of(paths);
         List<InputSet> sets = new ArrayList<>();
         for (int i = 0; i < paths.size(); i++) {
@@ -43,22 +43,22 @@ public final class InputNames {
                     List.of(paths.get(i)),
                     format,
                     textField,
-                    texts,
-                    cleaning.operators(),
-                    cleaning.digest()));
+                    textFiles,
+                    recipe.operators(),
+                    recipe.digest()));
         }
         return sets;
     }
 
     private static String base(Path path) {
         Path last = path.toAbsolutePath().normalize().getFileName();
-        String plain = (last == null ? "" : last.toString())
+        String sanitized = (last == null ? "" : last.toString())
                 .replaceFirst(
                         "(?i)(\\.(jsonl|json|txt|text|parquet|md|markdown|rst|html?|csv|tsv|xls[xm]|arrow|feather|docx?|odt|rtf|epub|pdf|warc\\.wet|warc|wet))?(\\.tar)?(\\.(gz|zst|tgz|bz2|xz|zip))?$",
                         "")
                 .replaceAll("[^A-Za-z0-9._-]+", "-")
                 .replaceFirst("^[^A-Za-z0-9]+", "");
-        String name = plain.substring(0, Math.min(LONGEST, plain.length()));
-        return name.isEmpty() || TAKEN.contains(name) ? "documents" + (name.isEmpty() ? "" : "-" + name) : name;
+        String name = sanitized.substring(0, Math.min(MAX_NAME_LENGTH, sanitized.length()));
+        return name.isEmpty() || RESERVED_NAMES.contains(name) ? "documents" + (name.isEmpty() ? "" : "-" + name) : name;
     }
 }

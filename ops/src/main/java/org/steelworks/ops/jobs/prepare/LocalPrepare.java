@@ -16,7 +16,7 @@ import org.steelworks.data.clean.flow.ProgressListener;
 
 /** Runs preprocessing in this process, on a private actor system. Always close it. */
 public final class LocalPrepare implements AutoCloseable {
-    private static final Duration STOP = Duration.ofSeconds(20);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
     private final CompletableFuture<Void> loggers = new CompletableFuture<>();
     private final CompletableFuture<ActorSystem<Void>> system = new CompletableFuture<>();
@@ -93,12 +93,12 @@ public final class LocalPrepare implements AutoCloseable {
         ActorSystem<Void> started = system.join();
         started.terminate();
         try {
-            started.getWhenTerminated().toCompletableFuture().get(STOP.toSeconds(), TimeUnit.SECONDS);
+            started.getWhenTerminated().toCompletableFuture().get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException e) {
             throw new IllegalStateException(
-                    "the preprocessing actor system did not stop within " + STOP.toSeconds() + " s", e);
+                    "the preprocessing actor system did not stop within " + STOP_TIMEOUT.toSeconds() + " s", e);
         }
     }
 }

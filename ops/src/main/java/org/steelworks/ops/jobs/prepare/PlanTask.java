@@ -71,10 +71,10 @@ record PlanTask(org.steelworks.core.spec.PrepareSpec wanted, Path dir, long maxU
 
     private PrepareSpec spec(CleaningRecipe recipe) {
         List<Path> inputs = wanted.inputs().stream().map(Path::of).toList();
-        TextFiles texts = PARAGRAPHS.unless(wanted.document(), wanted.encoding());
+        TextFiles textFiles = PARAGRAPHS.withOverrides(wanted.document(), wanted.encoding());
         Path out = wanted.out() == null ? dir : Path.of(wanted.out());
         return PrepareSpec.of(
-                        InputNames.sets(inputs, RawFormat.AUTO, TextField.TEXT, texts, recipe),
+                        InputNames.sets(inputs, RawFormat.AUTO, TextField.TEXT, textFiles, recipe),
                         out.toAbsolutePath().normalize(),
                         1)
                 .withTraceOf(PrepareSpec.documents(wanted.trace(), wanted.traceSample()));

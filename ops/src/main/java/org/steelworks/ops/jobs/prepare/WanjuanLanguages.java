@@ -27,10 +27,10 @@ public final class WanjuanLanguages {
         Map<String, List<Path>> sets = new TreeMap<>();
         for (Path root : roots) {
             for (Path file : files(root)) {
-                Path place = place(file);
+                Path inputRoot = inputRoot(file);
                 List<Path> paths = sets.computeIfAbsent(name + language(file), set -> new ArrayList<>());
-                if (!paths.contains(place)) {
-                    paths.add(place);
+                if (!paths.contains(inputRoot)) {
+                    paths.add(inputRoot);
                 }
             }
         }
@@ -53,7 +53,7 @@ public final class WanjuanLanguages {
      * Returns the language folder, so that reports show each file with its category, or the file itself if there is
      * none.
      */
-    private static Path place(Path file) {
+    private static Path inputRoot(Path file) {
         Path folder = languageFolder(file);
         return folder == null ? file : folder;
     }

@@ -32,7 +32,7 @@ final class EncodingProgress implements RowsProgress {
         if (System.nanoTime() - reportedNs >= REPORT_NS) {
             reportedNs = System.nanoTime();
             progress.report(
-                    (TuningRun.keepsReference(spec) ? ReasonCode.SCORING_REFERENCE : ReasonCode.ENCODING_EXAMPLES)
+                    (TuningRun.precomputesReference(spec) ? ReasonCode.SCORING_REFERENCE : ReasonCode.ENCODING_EXAMPLES)
                             .of(rows));
         }
     }

@@ -27,44 +27,44 @@ final class ForkReplay extends AbstractBehavior<Object> {
         Behavior<RunCoordinator.Command> coordinator(ReplayStage stage, ActorRef<RunUpdate> parent);
     }
 
-    private final Deque<ReplayStage> left;
+    private final Deque<ReplayStage> remainingStages;
     private final Stages stages;
-    private final Behavior<RunCoordinator.Command> own;
+    private final Behavior<RunCoordinator.Command> mainCoordinator;
     private final long steps;
     private final ActorRef<RunUpdate> scheduler;
-    private ActorRef<RunCoordinator.Command> present;
+    private ActorRef<RunCoordinator.Command> current;
     /** The newest request for a number of workers, or null. */
     private RunCoordinator.Asked scale;
 
-    private boolean endAsked;
-    private Reason trouble = Reason.NONE;
+    private boolean stopRequested;
+    private Reason waitReason = Reason.NONE;
 
     /**
-     * @param own the coordinator for the steps after the replay
+     * @param mainCoordinator the coordinator for the steps after the replay
      * @param steps the run's total number of steps
      */
     static Behavior<RunCoordinator.Command> before(
-            Behavior<RunCoordinator.Command> own,
+            Behavior<RunCoordinator.Command> mainCoordinator,
             List<ReplayStage> replay,
             Stages stages,
             long steps,
             ActorRef<RunUpdate> scheduler) {
         return replay.isEmpty()
-                ? own
-                : Behaviors.<Object>setup(context -> new ForkReplay(context, own, replay, stages, steps, scheduler))
+                ? mainCoordinator
+                : Behaviors.<Object>setup(context -> new ForkReplay(context, mainCoordinator, replay, stages, steps, scheduler))
                         .narrow();
     }
 
     private ForkReplay(
             ActorContext<Object> context,
-            Behavior<RunCoordinator.Command> own,
+            Behavior<RunCoordinator.Command> mainCoordinator,
             List<ReplayStage> replay,
             Stages stages,
             long steps,
             ActorRef<RunUpdate> scheduler) {
         super(context);
-        this.own = own;
-        this.left = new ArrayDeque<>(replay);
+        this.mainCoordinator = mainCoordinator;
+        this.remainingStages = new ArrayDeque<>(replay);
         this.stages = stages;
         this.steps = steps;
         this.scheduler = scheduler;
@@ -72,16 +72,16 @@ final class ForkReplay extends AbstractBehavior<Object> {
     }
 
     private void startNext() {
-        present = getContext()
+        current = getContext()
                 .spawnAnonymous(
-                        left.isEmpty()
-                                ? own
+                        remainingStages.isEmpty()
+                                ? mainCoordinator
                                 : stages.coordinator(
-                                        left.getFirst(), getContext().getSelf().narrow()),
+                                        remainingStages.getFirst(), getContext().getSelf().narrow()),
                         ActorHealth.props());
-        getContext().watch(present);
+        getContext().watch(current);
         if (scale != null) {
-            present.tell(scale);
+            current.tell(scale);
         }
     }
 
@@ -95,48 +95,48 @@ final class ForkReplay extends AbstractBehavior<Object> {
     }
 
     private Behavior<Object> onCommand(RunCoordinator.Command command) {
-        if (command instanceof RunCoordinator.Asked asked) {
-            endAsked |= RunCommand.isEnd(asked.command());
-            scale = asked.command() instanceof RunCommand.Scale ? asked : scale;
+        if (command instanceof RunCoordinator.Asked request) {
+            stopRequested |= RunCommand.isEnd(request.command());
+            scale = request.command() instanceof RunCommand.Scale ? request : scale;
         }
-        present.tell(command);
+        current.tell(command);
         return this;
     }
 
     private Behavior<Object> onFinished(RunUpdate.Finished finished) {
-        if (left.isEmpty() || finished.step() < left.getFirst().lastStep()) {
+        if (remainingStages.isEmpty() || finished.step() < remainingStages.getFirst().lastStep()) {
             // a coordinator that has ended repeats its result to each command
             return this;
         }
-        trouble = Reason.NONE;
-        scheduler.tell(new RunUpdate.Waiting(trouble));
-        if (endAsked) {
+        waitReason = Reason.NONE;
+        scheduler.tell(new RunUpdate.Waiting(waitReason));
+        if (stopRequested) {
             scheduler.tell(new RunUpdate.Stopped(finished.step()));
         } else {
-            getContext().unwatch(present);
-            getContext().stop(present);
-            left.removeFirst();
+            getContext().unwatch(current);
+            getContext().stop(current);
+            remainingStages.removeFirst();
             startNext();
         }
         return this;
     }
 
     private Behavior<Object> onUpdate(RunUpdate update) {
-        if (left.isEmpty()) {
+        if (remainingStages.isEmpty()) {
             // a late message of the last stage
             return this;
         }
-        if (update instanceof RunUpdate.Progress at) {
+        if (update instanceof RunUpdate.Progress progress) {
             scheduler.tell(new RunUpdate.Progress(
-                    at.step(), steps, at.loss(), at.tokensPerSecond(), at.generation(), at.workers()));
-            if (trouble.isEmpty()) {
+                    progress.step(), steps, progress.loss(), progress.tokensPerSecond(), progress.generation(), progress.workers()));
+            if (waitReason.isEmpty()) {
                 scheduler.tell(new RunUpdate.Waiting(
-                        ReasonCode.REPLAYING_PARENT.of(at.step(), left.getLast().lastStep())));
+                        ReasonCode.REPLAYING_PARENT.of(progress.step(), remainingStages.getLast().lastStep())));
             }
         } else if (update instanceof RunUpdate.Failed failed) {
             scheduler.tell(new RunUpdate.Failed(failed.step(), failed.cause().with(ReasonCode.REPLAY_FAILED.of())));
         } else {
-            trouble = update instanceof RunUpdate.Waiting waiting ? waiting.cause() : trouble;
+            waitReason = update instanceof RunUpdate.Waiting waiting ? waiting.cause() : waitReason;
             scheduler.tell(update);
         }
         return this;

@@ -27,16 +27,16 @@ import org.steelworks.ops.transfer.mirror.RunMirror;
 /** Connects a training job to its {@code checkpoint.mirror}. Without one, it does nothing. */
 final class JobMirror implements Consumer<RunNews> {
     private final RunRequest request;
-    private final Optional<Mirror> place;
+    private final Optional<Mirror> location;
     private final Optional<RunMirror> mirror;
     private volatile Reason restored = Reason.NONE;
 
     JobMirror(RunRequest request, String node) {
         CheckpointSpec spec = request.recipe().training().checkpoint();
         this.request = request;
-        this.place = Mirror.of(request.dir(), spec);
-        this.mirror = place.map(to ->
-                new RunMirror(to, () -> new MirrorWriter(to, spec, S3Settings.ofEnvironment(), node, request.fence())));
+        this.location = Mirror.of(request.dir(), spec);
+        this.mirror = location.map(target ->
+                new RunMirror(target, () -> new MirrorWriter(target, spec, S3Settings.ofEnvironment(), node, request.fence())));
     }
 
     /**
@@ -45,10 +45,10 @@ final class JobMirror implements Consumer<RunNews> {
      * @param access gives {@link RestoreRun#access}
      */
     CompletionStage<Void> restore(JobTasks tasks, Supplier<InputCheck> access) {
-        if (place.isEmpty() || KeptInputs.hasBegun(request.dir())) {
+        if (location.isEmpty() || KeptInputs.hasBegun(request.dir())) {
             return CompletableFuture.completedFuture(null);
         }
-        return tasks.start(new RestoreRun(place.get(), request.recipe().resolvedYaml(), access.get()))
+        return tasks.start(new RestoreRun(location.get(), request.recipe().resolvedYaml(), access.get()))
                 .thenAccept(result -> restored = result);
     }
 

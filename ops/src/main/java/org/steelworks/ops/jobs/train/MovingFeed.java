@@ -16,7 +16,7 @@ import org.steelworks.ops.run.data.RunDataState;
 final class MovingFeed implements RunFeed {
     private final ActorRef<RunFeeder.Command> feeder;
     private volatile RunFeeder.Source source;
-    private volatile RunDataState book;
+    private volatile RunDataState dataState;
     private volatile Consumer<String> failed;
     private volatile String failure;
 
@@ -26,13 +26,13 @@ final class MovingFeed implements RunFeed {
     }
 
     /** Sets the state whose ledger is served. Must be called before the feed is used. */
-    void book(RunDataState of) {
-        book = of;
+    void dataState(RunDataState state) {
+        dataState = state;
     }
 
     /** Switches to another node, starting with the next generation. */
-    void moved(RunFeeder.Source now) {
-        source = now;
+    void moved(RunFeeder.Source newSource) {
+        source = newSource;
     }
 
     RunFeeder.Source source() {
@@ -42,9 +42,9 @@ final class MovingFeed implements RunFeed {
     /** Reports that no node feeds the run any more. */
     void failed(String reason) {
         failure = reason;
-        Consumer<String> told = failed;
-        if (told != null) {
-            told.accept(reason);
+        Consumer<String> onFailure = failed;
+        if (onFailure != null) {
+            onFailure.accept(reason);
         }
     }
 
@@ -59,13 +59,13 @@ final class MovingFeed implements RunFeed {
     }
 
     @Override
-    public void serve(RunId run, GenerationPlan plan, List<Endpoint> members, Consumer<String> told) {
-        failed = told;
+    public void serve(RunId run, GenerationPlan plan, List<Endpoint> members, Consumer<String> onFailure) {
+        failed = onFailure;
         feeder.tell(new RunFeeder.Serve(new ShardSupervisor.Serve(
-                plan.generation().number(), plan.generation().members(), members, book.ledger())));
-        String before = failure;
-        if (before != null) {
-            told.accept(before);
+                plan.generation().number(), plan.generation().members(), members, dataState.ledger())));
+        String earlierFailure = failure;
+        if (earlierFailure != null) {
+            onFailure.accept(earlierFailure);
         }
     }
 }

@@ -49,9 +49,9 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, Refer
         if (refusal != null) {
             throw new IOException(refusal);
         }
-        new FetchInputs(S3Input.ofStart(recipe.training(), TuningRun.isMade(dir))).run(progress);
+        new FetchInputs(S3Input.ofStart(recipe.training(), TuningRun.isPrepared(dir))).run(progress);
         RunOrigin.prepare(recipe, dir, confined, new JobReplay(job, progress));
-        boolean wasEncoded = TuningRun.isMade(dir);
+        boolean wasEncoded = TuningRun.isPrepared(dir);
         RunSpec.Training spec = TuningRun.prepared(
                 confined ? recipe.training().asConfined() : recipe.training(),
                 dir,

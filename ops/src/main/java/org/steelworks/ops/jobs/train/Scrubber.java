@@ -24,23 +24,23 @@ final class Scrubber {
     /**
      * Creates the behaviour.
      *
-     * @param every the interval between checks, each of which reads one checkpoint; zero disables them
-     * @param found receives each fault
+     * @param interval the interval between checks, each of which reads one checkpoint; zero disables them
+     * @param onFault receives each fault
      */
-    static Behavior<Command> create(Path checkpoints, Duration every, Consumer<CheckpointScrub.Fault> found) {
-        if (every.isZero()) {
+    static Behavior<Command> create(Path checkpoints, Duration interval, Consumer<CheckpointScrub.Fault> onFault) {
+        if (interval.isZero()) {
             return Behaviors.empty();
         }
         return Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(Command.LOOK, every);
+            timers.startTimerWithFixedDelay(Command.LOOK, interval);
             CheckpointScrub[] scrub = new CheckpointScrub[1];
-            return Behaviors.receive((context, look) -> {
+            return Behaviors.receive((context, tick) -> {
                 try {
                     if (scrub[0] == null && Files.isDirectory(checkpoints)) {
                         scrub[0] = new CheckpointScrub(checkpoints);
                     }
                     Optional<CheckpointScrub.Fault> fault = scrub[0] == null ? Optional.empty() : scrub[0].next();
-                    fault.ifPresent(found);
+                    fault.ifPresent(onFault);
                 } catch (IOException e) {
                     context.getLog().warn("the checkpoints in {} cannot be checked: {}", checkpoints, e.toString());
                 }

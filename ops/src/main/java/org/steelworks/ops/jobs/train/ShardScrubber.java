@@ -19,19 +19,19 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
      * A pause lasts this many times as long as a pass, within the limits below, so that the check does not slow a small
      * run.
      */
-    private static final long REST_FACTOR = 10;
+    private static final long PAUSE_FACTOR = 10;
 
-    private static final long LEAST_REST_S = 5;
-    private static final long MOST_REST_S = 3600;
+    private static final long MIN_PAUSE_S = 5;
+    private static final long MAX_PAUSE_S = 3600;
 
     /** The first pause is short, so that the check makes progress even if the run restarts often. */
-    private static final long MOST_FIRST_REST_S = 60;
+    private static final long MAX_FIRST_PAUSE_S = 60;
 
     sealed interface Command {}
 
     private record Due() implements Command {}
 
-    private record Chosen(ShardTrust.Turn turn) implements Command {}
+    private record Chosen(ShardTrust.Turn check) implements Command {}
 
     private record Intact() implements Command {}
 
@@ -44,8 +44,8 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     private final ActorRef<RunFeeder.Command> feeder;
     private final ActorRef<RunFeeder.Intact> answers;
     private final long bytesPerSecond;
-    private final long restSeconds;
-    private ShardTrust.Turn turn;
+    private final long pauseSeconds;
+    private ShardTrust.Turn check;
 
     /**
      * @param bytes the approximate total size of the shards
@@ -72,8 +72,8 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
         this.feeder = feeder;
         this.answers = context.messageAdapter(RunFeeder.Intact.class, intact -> new Intact());
         this.bytesPerSecond = bytesPerSecond;
-        this.restSeconds = Math.max(LEAST_REST_S, REST_FACTOR * bytes / bytesPerSecond);
-        rest(MOST_FIRST_REST_S);
+        this.pauseSeconds = Math.max(MIN_PAUSE_S, PAUSE_FACTOR * bytes / bytesPerSecond);
+        pause(MAX_FIRST_PAUSE_S);
     }
 
     @Override
@@ -81,25 +81,25 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
         return newReceiveBuilder()
                 .onMessage(Due.class, due -> ask(trust -> new Chosen(trust.next())))
                 .onMessage(Chosen.class, this::onChosen)
-                .onMessage(Intact.class, intact -> onIntact(turn))
-                .onMessage(PassEnded.class, ended -> rest(MOST_REST_S))
+                .onMessage(Intact.class, intact -> onIntact(check))
+                .onMessage(PassEnded.class, ended -> pause(MAX_PAUSE_S))
                 .onMessage(FilesFailed.class, this::onFilesFailed)
                 .build();
     }
 
-    private Behavior<Command> rest(long mostSeconds) {
-        timers.startSingleTimer(new Due(), Duration.ofSeconds(Math.min(restSeconds, mostSeconds)));
+    private Behavior<Command> pause(long maxSeconds) {
+        timers.startSingleTimer(new Due(), Duration.ofSeconds(Math.min(pauseSeconds, maxSeconds)));
         return this;
     }
 
     private Behavior<Command> onChosen(Chosen chosen) {
-        turn = chosen.turn();
-        feeder.tell(new RunFeeder.Check(turn.sha256(), turn.nodes(), bytesPerSecond, answers));
+        check = chosen.check();
+        feeder.tell(new RunFeeder.Check(check.sha256(), check.nodes(), bytesPerSecond, answers));
         return this;
     }
 
-    private Behavior<Command> onIntact(ShardTrust.Turn done) {
-        return ask(trust -> trust.passed(done) ? new PassEnded() : new Chosen(trust.next()));
+    private Behavior<Command> onIntact(ShardTrust.Turn finishedCheck) {
+        return ask(trust -> trust.passed(finishedCheck) ? new PassEnded() : new Chosen(trust.next()));
     }
 
     private Behavior<Command> ask(RunFiles.ShardWork<Command> work) {
@@ -112,6 +112,6 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     /** The files close shortly before this actor stops. */
     private Behavior<Command> onFilesFailed(FilesFailed failed) {
         getContext().getLog().info("the shard check pauses: {}", Futures.message(Futures.cause(failed.failure())));
-        return rest(MOST_FIRST_REST_S);
+        return pause(MAX_FIRST_PAUSE_S);
     }
 }

@@ -76,13 +76,13 @@ import org.steelworks.ops.transfer.copy.RunFilesHost;
  * the coordinator exists. Data changes are also stashed while another is in progress.
  */
 public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> {
-    private static final int STASHED = 64;
+    private static final int STASH_CAPACITY = 64;
 
     sealed interface Message {}
 
     private record Asked(RunCommand command) implements Message {}
 
-    private record Looked(PrepareFolder.Prepared run, ShardRequest shards, DataRecord known, Throwable failure)
+    private record Looked(PrepareFolder.Prepared run, ShardRequest shards, DataRecord storedRecord, Throwable failure)
             implements Message {}
 
     private record Fed(RunFeeder.Report report) implements Message {}
@@ -91,8 +91,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private record ShardsFit(Addition addition, Throwable failure) implements Message {}
 
-    /** The result of storing a data change. {@code then} is a message for the feeder, or null. */
-    private record Changed(JobAnswer kept, RunFeeder.Keep then, Throwable failure) implements Message {}
+    /** The result of storing a data change. {@code feederUpdate} is a message for the feeder, or null. */
+    private record Changed(JobAnswer stored, RunFeeder.Keep feederUpdate, Throwable failure) implements Message {}
 
     /**
      * The node's services that a run uses.
@@ -113,7 +113,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private final RunRequest request;
     private final Surroundings node;
-    private final StashBuffer<Message> waiting;
+    private final StashBuffer<Message> stash;
     private final Executor blocking;
     private final JobTasks tasks;
     private final JobMirror mirror;
@@ -126,14 +126,14 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private RunSpec.Training spec;
 
     private Arithmetic firstArithmetic;
-    private DataRecord known;
+    private DataRecord storedRecord;
     private MovingFeed feed;
-    private RunDataState book;
+    private RunDataState dataState;
     private RunFiles files;
     /** The data change in progress, or null. */
-    private RunCommand.ChangeData changing;
+    private RunCommand.ChangeData pendingChange;
     /** The shards being opened if that change is an addition, otherwise null. */
-    private ShardRequest.Added adding;
+    private ShardRequest.Added pendingAddition;
     /** A summary of newly tokenized examples, which is logged once. */
     private String examples = "";
     /** Why the run cannot begin, or null. */
@@ -141,31 +141,31 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** Whether no node can feed the run at present. */
     private boolean feedMissing;
     /** Whether a stop or suspension was requested before the run started. */
-    private boolean endAsked;
+    private boolean stopRequested;
 
     private boolean ended;
 
     /**
-     * @param restored supplies the access check for a run restored from the job's mirror, or null if the job may use
+     * @param restoreCheck supplies the access check for a run restored from the job's mirror, or null if the job may use
      *     any file
      */
-    public static Behavior<RunCommand> launch(RunRequest request, Surroundings node, Supplier<InputCheck> restored) {
+    public static Behavior<RunCommand> launch(RunRequest request, Surroundings node, Supplier<InputCheck> restoreCheck) {
         Behavior<Message> behavior = Behaviors.setup(context ->
-                Behaviors.withStash(STASHED, stash -> new TrainingLauncher(context, stash, request, node, restored)));
+                Behaviors.withStash(STASH_CAPACITY, stash -> new TrainingLauncher(context, stash, request, node, restoreCheck)));
         return Behaviors.transformMessages(
                 RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
     }
 
     private TrainingLauncher(
             ActorContext<Message> context,
-            StashBuffer<Message> waiting,
+            StashBuffer<Message> stash,
             RunRequest request,
             Surroundings node,
-            Supplier<InputCheck> restored) {
+            Supplier<InputCheck> restoreCheck) {
         super(context);
         this.request = request;
         this.node = node;
-        this.waiting = waiting;
+        this.stash = stash;
         this.newChapter = request.newChapter()
                 || TrainingSettings.newChapter(context.getSystem().settings().config());
         this.tasks = new JobTasks(context.getSystem(), request);
@@ -173,36 +173,36 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         context.pipeToSelf(
                 CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blocking)
-                        .thenComposeAsync(caughtUp -> mirror.restore(tasks, restored), blocking)
+                        .thenComposeAsync(caughtUp -> mirror.restore(tasks, restoreCheck), blocking)
                         .thenCompose(filled -> prepare(null)),
-                TrainingLauncher::looked);
+                TrainingLauncher::preparedOrFailed);
     }
 
     /** May be called on any thread. */
     private CompletionStage<Looked> prepare(ReferencePass.Scored scored) {
         return tasks.start(
                         new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined(), scored))
-                .thenCompose(prepared -> Futures.supply(blocking, () -> look(prepared)));
+                .thenCompose(prepared -> Futures.supply(blocking, () -> requestShards(prepared)));
     }
 
-    private static Looked looked(Looked looked, Throwable error) {
-        return error == null ? looked : new Looked(null, null, null, error);
+    private static Looked preparedOrFailed(Looked prepared, Throwable error) {
+        return error == null ? prepared : new Looked(null, null, null, error);
     }
 
     private Behavior<Message> score(ReferencePass.Pairs pairs) {
-        if (endAsked) {
+        if (stopRequested) {
             endUnstarted();
             return this;
         }
         CompletableFuture<ReferencePass.Scored> scored = new CompletableFuture<>();
         reference = getContext()
                 .spawn(ReferenceJob.launch(request, pairs, node.watcher(), node.clock(), scored), "reference");
-        getContext().pipeToSelf(scored.thenCompose(this::prepare), TrainingLauncher::looked);
+        getContext().pipeToSelf(scored.thenCompose(this::prepare), TrainingLauncher::preparedOrFailed);
         return this;
     }
 
     /** Reads the data record, and builds the request for the prepared run's shards. */
-    private Looked look(PrepareFolder.Prepared prepared) throws IOException {
+    private Looked requestShards(PrepareFolder.Prepared prepared) throws IOException {
         DataRecord record = RunDataFile.read(request.dir());
         return new Looked(prepared, RunDataState.request(run(), prepared.spec(), request.dir(), record), record, null);
     }
@@ -214,32 +214,32 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Looked.class, this::onLooked)
-                .onMessage(Fed.class, this::onFed)
+                .onMessage(Looked.class, this::onFolderPrepared)
+                .onMessage(Fed.class, this::onFeederReport)
                 .onMessage(Opened.class, this::onOpened)
-                .onMessage(Asked.class, this::onAsked)
-                .onMessage(ShardsFit.class, this::onShardsFit)
+                .onMessage(Asked.class, this::onRequest)
+                .onMessage(ShardsFit.class, this::onShardsValidated)
                 .onMessage(Changed.class, this::onChanged)
                 .onSignal(PostStop.class, stopped -> onPostStop())
                 .build();
     }
 
-    private Behavior<Message> onAsked(Asked asked) {
-        if (asked.command() instanceof RunCommand.ChangeData change) {
-            onChangeData(asked, change);
+    private Behavior<Message> onRequest(Asked received) {
+        if (received.command() instanceof RunCommand.ChangeData change) {
+            onChangeData(received, change);
         } else if (coordinator != null) {
-            coordinator.tell(new RunCoordinator.Asked(asked.command()));
+            coordinator.tell(new RunCoordinator.Asked(received.command()));
         } else if (failure == null && !ended) {
-            endAsked |= RunCommand.isEnd(asked.command());
-            waiting.stash(asked);
-            if (endAsked) {
+            stopRequested |= RunCommand.isEnd(received.command());
+            stash.stash(received);
+            if (stopRequested) {
                 tasks.cancel();
                 if (reference != null) {
                     getContext().stop(reference);
                 }
             }
             endWithoutData();
-            if (asked.command() instanceof RunCommand.Suspend && spec == null) {
+            if (received.command() instanceof RunCommand.Suspend && spec == null) {
                 // encoding and the reference pass can take hours, and there is no state to save before the node shuts
                 // down
                 endUnstarted();
@@ -250,7 +250,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     /** Honours a stop request immediately if the run is still waiting for data, because it has nothing to save. */
     private void endWithoutData() {
-        if (endAsked && feedMissing && coordinator == null) {
+        if (stopRequested && feedMissing && coordinator == null) {
             endUnstarted();
         }
     }
@@ -273,21 +273,21 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
     }
 
-    private void onChangeData(Asked asked, RunCommand.ChangeData change) {
+    private void onChangeData(Asked received, RunCommand.ChangeData change) {
         if (failure != null) {
             change.replyTo().tell(DataAnswers.refused(failure));
-        } else if (coordinator == null || changing != null) {
-            if (waiting.isFull()) {
+        } else if (coordinator == null || pendingChange != null) {
+            if (stash.isFull()) {
                 change.replyTo()
                         .tell(DataAnswers.refused(
                                 new IOException("too many data changes are already queued: try again later")));
             } else {
-                waiting.stash(asked);
+                stash.stash(received);
             }
         } else {
-            changing = change;
+            pendingChange = change;
             try {
-                StoppedRunData.requireGrowing(spec, "job " + request.job());
+                StoppedRunData.requireChangeableData(spec, "job " + request.job());
             } catch (IOException e) {
                 getContext().getSelf().tell(new Changed(null, null, e));
                 return;
@@ -300,19 +300,19 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
     }
 
-    private void open(RunCommand.AddData asked) {
+    private void open(RunCommand.AddData received) {
         try {
-            adding = AddedShards.added(spec, asked.paths(), asked.set());
-            feeder.tell(new RunFeeder.Offer(adding));
+            pendingAddition = AddedShards.added(spec, received.paths(), received.set());
+            feeder.tell(new RunFeeder.Offer(pendingAddition));
         } catch (InvalidShard e) {
             getContext().getSelf().tell(new Changed(null, null, e));
         }
     }
 
-    private void mix(RunCommand.MixData asked) {
+    private void mix(RunCommand.MixData received) {
         try {
-            Map<Integer, Double> weights = AskedWeights.of(spec, asked.weights());
-            keep(files.mixData(weights).thenApply(kept -> DataAnswers.mixed(request.job(), kept)), null);
+            Map<Integer, Double> weights = AskedWeights.of(spec, received.weights());
+            awaitStored(files.mixData(weights).thenApply(stored -> DataAnswers.mixed(request.job(), stored)), null);
         } catch (InvalidMixture e) {
             getContext().getSelf().tell(new Changed(null, null, e));
         }
@@ -331,94 +331,94 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         JobAnswer ended = DataAnswers.refused(new IOException("the run of job " + request.job()
                 + " ended before the change was stored: repeat the request; a change that was already stored"
                 + " will be refused"));
-        if (changing != null) {
-            changing.replyTo().tell(ended);
+        if (pendingChange != null) {
+            pendingChange.replyTo().tell(ended);
         }
-        waiting.forEach(message -> {
-            if (message instanceof Asked asked && asked.command() instanceof RunCommand.ChangeData change) {
+        stash.forEach(message -> {
+            if (message instanceof Asked received && received.command() instanceof RunCommand.ChangeData change) {
                 change.replyTo().tell(ended);
             }
         });
         return this;
     }
 
-    private Behavior<Message> onShardsFit(ShardsFit fit) {
-        if (fit.failure() != null) {
-            return refused(fit.failure());
+    private Behavior<Message> onShardsValidated(ShardsFit validated) {
+        if (validated.failure() != null) {
+            return refused(validated.failure());
         }
-        Addition addition = fit.addition();
-        keep(
+        Addition addition = validated.addition();
+        awaitStored(
                 files.addData(addition).thenApply(done -> DataAnswers.added(request.job(), addition)),
-                new RunFeeder.Keep(adding, addition.shards()));
+                new RunFeeder.Keep(pendingAddition, addition.shards()));
         return this;
     }
 
-    /** @param then the message for the feeder once the change is stored, or null */
-    private void keep(CompletionStage<JobAnswer> kept, RunFeeder.Keep then) {
-        getContext().pipeToSelf(kept, (answer, error) -> new Changed(answer, then, error));
+    /** @param feederUpdate the message for the feeder once the change is stored, or null */
+    private void awaitStored(CompletionStage<JobAnswer> stored, RunFeeder.Keep feederUpdate) {
+        getContext().pipeToSelf(stored, (answer, error) -> new Changed(answer, feederUpdate, error));
     }
 
     private Behavior<Message> onChanged(Changed changed) {
         if (changed.failure() != null) {
             return refused(changed.failure());
         }
-        if (changed.then() != null) {
-            feeder.tell(changed.then());
+        if (changed.feederUpdate() != null) {
+            feeder.tell(changed.feederUpdate());
         }
         coordinator.tell(new RunCoordinator.DataWait());
-        return answered(changed.kept());
+        return finishChange(changed.stored());
     }
 
-    private Behavior<Message> refused(Throwable why) {
-        return answered(DataAnswers.refused(why));
+    private Behavior<Message> refused(Throwable cause) {
+        return finishChange(DataAnswers.refused(cause));
     }
 
-    private Behavior<Message> answered(JobAnswer answer) {
-        RunCommand.ChangeData asked = changing;
-        changing = null;
-        adding = null;
-        asked.replyTo().tell(answer);
-        return waiting.unstashAll(this);
+    private Behavior<Message> finishChange(JobAnswer answer) {
+        RunCommand.ChangeData received = pendingChange;
+        pendingChange = null;
+        pendingAddition = null;
+        received.replyTo().tell(answer);
+        return stash.unstashAll(this);
     }
 
     // ---- the data
 
-    private Behavior<Message> onLooked(Looked looked) {
-        if (tasks.isCancellation(looked.failure())) {
+    private Behavior<Message> onFolderPrepared(Looked prepared) {
+        if (tasks.isCancellation(prepared.failure())) {
             endUnstarted();
         }
         if (ended) {
             return this;
         }
-        if (looked.failure() != null) {
-            return Futures.cause(looked.failure()) instanceof ReferencePass.ScoresMissing missing
+        if (prepared.failure() != null) {
+            return Futures.cause(prepared.failure()) instanceof ReferencePass.ScoresMissing missing
                     ? score(missing.pairs())
-                    : failed(looked.failure());
+                    : failed(prepared.failure());
         }
-        spec = looked.run().spec();
-        firstArithmetic = looked.run().arithmetic();
-        known = looked.known();
-        examples = looked.run().examples();
+        spec = prepared.run().spec();
+        firstArithmetic = prepared.run().arithmetic();
+        storedRecord = prepared.storedRecord();
+        examples = prepared.run().examples();
         ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, Fed::new);
         feeder =
-                getContext().spawn(RunFeeder.create(looked.shards(), request.fence(), node.feeds(), reports), "feeder");
+                getContext().spawn(RunFeeder.create(prepared.shards(), request.fence(), node.feeds(), reports), "feeder");
         getContext().watch(feeder);
         return this;
     }
 
-    private Behavior<Message> onFed(Fed fed) {
-        RunFeeder.Report report = fed.report();
+    private Behavior<Message> onFeederReport(Fed message) {
+        RunFeeder.Report report = message.report();
         if (ended) {
             return this;
         }
         if (report instanceof RunFeeder.Ready ready) {
             feedMissing = false;
-            makeBook(ready);
+            buildDataState(ready);
         } else if (report instanceof RunFeeder.Moved moved) {
             feed.moved(moved.source());
             if (coordinator != null) {
-                RunFeeder.Source to = moved.source();
-                stopIfDamaged("the feed moved to " + to.node(), shards -> shards.moved(to.node(), to.repaired()));
+                RunFeeder.Source source = moved.source();
+                stopIfDamaged("the feed moved to " + source.node(), shards -> shards.moved(source.node(), source.repaired()));
                 coordinator.tell(new RunCoordinator.FeedMoved(moved.source().reason()));
             }
         } else if (report instanceof RunFeeder.Damaged damaged) {
@@ -433,38 +433,38 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             endWithoutData();
         } else if (report instanceof RunFeeder.Failed broken) {
             return onFeedFailed(broken.reason());
-        } else if (adding != null && report instanceof RunFeeder.Offered offered) {
-            getContext().pipeToSelf(Futures.supply(blocking, () -> fit(offered)), ShardsFit::new);
-        } else if (adding != null && report instanceof RunFeeder.NotOffered refused) {
+        } else if (pendingAddition != null && report instanceof RunFeeder.Offered offered) {
+            getContext().pipeToSelf(Futures.supply(blocking, () -> validateShards(offered)), ShardsFit::new);
+        } else if (pendingAddition != null && report instanceof RunFeeder.NotOffered refused) {
             return refused(new InvalidShard(refused.reason()));
         }
         return this;
     }
 
     /** @param record updates the shard state, and returns the reason to stop or an empty reason */
-    private void stopIfDamaged(String what, RunFiles.ShardWork<Reason> record) {
-        ActorRef<RunCoordinator.Command> told = coordinator;
+    private void stopIfDamaged(String description, RunFiles.ShardWork<Reason> record) {
+        ActorRef<RunCoordinator.Command> target = coordinator;
         var unused = files.withShards(record)
                 .exceptionally(error -> Reason.plain(
-                        what + "; " + ShardTrust.FILE + " cannot be written: " + Futures.message(Futures.cause(error))))
-                .thenAccept(why -> {
-                    if (!why.isEmpty()) {
-                        told.tell(new RunCoordinator.ShardDamaged(why));
+                        description + "; " + ShardTrust.FILE + " cannot be written: " + Futures.message(Futures.cause(error))))
+                .thenAccept(cause -> {
+                    if (!cause.isEmpty()) {
+                        target.tell(new RunCoordinator.ShardDamaged(cause));
                     }
                 });
     }
 
-    private void makeBook(RunFeeder.Ready ready) {
+    private void buildDataState(RunFeeder.Ready ready) {
         feed = new MovingFeed(feeder, ready.source());
         ShardListing listing = ready.listing();
         CompletionStage<RunDataState> opened = tasks.start(
-                        new IdentifyRun(run(), request.recipe(), spec, request.dir(), request.fence(), known, listing))
+                        new IdentifyRun(run(), request.recipe(), spec, request.dir(), request.fence(), storedRecord, listing))
                 .thenCompose(digests ->
-                        Futures.supply(blocking, () -> RunDataState.of(spec, request.dir(), known, listing, digests)));
+                        Futures.supply(blocking, () -> RunDataState.of(spec, request.dir(), storedRecord, listing, digests)));
         getContext()
                 .pipeToSelf(
                         opened.thenCompose(this::withReplay),
-                        (all, error) -> error == null ? all : new Opened(null, null, error));
+                        (result, error) -> error == null ? result : new Opened(null, null, error));
     }
 
     /** May be called on any thread. */
@@ -485,8 +485,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return this;
     }
 
-    private Addition fit(RunFeeder.Offered offered) throws IOException {
-        return book.addition(
+    private Addition validateShards(RunFeeder.Offered offered) throws IOException {
+        return dataState.addition(
                 offered.added(),
                 offered.shards(),
                 offered.packed(),
@@ -500,7 +500,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         failure = Futures.cause(error);
         getContext().getLog().debug("run {} cannot open its data", request.job(), failure);
         request.replyTo().tell(new RunUpdate.Failed(0, String.valueOf(failure.getMessage())));
-        return waiting.unstashAll(this);
+        return stash.unstashAll(this);
     }
 
     private Behavior<Message> onOpened(Opened opened) {
@@ -513,18 +513,18 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (opened.failure() != null || failure != null) {
             return opened.failure() == null ? this : failed(opened.failure());
         }
-        book = opened.book();
-        feed.book(book);
-        book.notes().forEach(note -> getContext().getLog().info("run {}: {}", request.job(), note));
+        dataState = opened.book();
+        feed.dataState(dataState);
+        dataState.notes().forEach(note -> getContext().getLog().info("run {}: {}", request.job(), note));
         RunId run = run();
-        RunFolder folder = folder(book);
+        RunFolder folder = folder(dataState);
         RunAssignment assignment =
-                assignment(spec, folder, book.validationBatches()).withNewChapter(newChapter);
+                assignment(spec, folder, dataState.validationBatches()).withNewChapter(newChapter);
         Consumer<RunNews> watchers =
                 new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
         files = new RunFiles(
                 folder,
-                book.shardSetup(feed.source().node(), feed.source().repaired()),
+                dataState.shardSetup(feed.source().node(), feed.source().repaired()),
                 node.clock(),
                 System::nanoTime,
                 watchers,
@@ -554,20 +554,20 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         "sinks",
                         DispatcherSelector.blocking());
         getContext().watch(coordinator);
-        RunFiles told = files;
+        RunFiles runFiles = files;
         getContext()
                 .spawn(
                         Scrubber.create(
                                 folder.checkpoints(),
-                                TrainingSettings.scrubEvery(
+                                TrainingSettings.scrubInterval(
                                         getContext().getSystem().settings().config()),
-                                fault -> told.event(RunNotice.of(
+                                fault -> runFiles.event(RunNotice.of(
                                         RunNotice.Type.CHECKPOINT_FAILED, 0, "", fault.step(), fault.reason()))),
                         "scrubber",
                         DispatcherSelector.blocking());
         long checkRate = TrainingSettings.shardCheckRate(
                 getContext().getSystem().settings().config());
-        getContext().spawn(ShardScrubber.create(files, feeder, book.sampleBytes(), checkRate), "shard-scrubber");
+        getContext().spawn(ShardScrubber.create(files, feeder, dataState.sampleBytes(), checkRate), "shard-scrubber");
         examples.lines().forEach(line -> files.event(RunNotice.of(RunNotice.Type.EXAMPLES, 0, "", -1, line)));
         getContext()
                 .spawn(
@@ -575,14 +575,14 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                                 run, folder.checkpoints(), assignment.setup().init()),
                         "files",
                         DispatcherSelector.blocking());
-        return waiting.unstashAll(this);
+        return stash.unstashAll(this);
     }
 
-    private RunAssignment assignment(RunSpec.Training of, RunFolder folder, int validationBatches) {
-        SaveSchedule saves = SaveSchedule.of(of.checkpoint(), of.train().steps());
+    private RunAssignment assignment(RunSpec.Training runSpec, RunFolder folder, int validationBatches) {
+        SaveSchedule saves = SaveSchedule.of(runSpec.checkpoint(), runSpec.train().steps());
         return RunAssignment.of(
                         run(),
-                        of,
+                        runSpec,
                         folder.checkpoints().toString(),
                         RunPlanSettings.WEIGHTS_DIGEST_EVERY,
                         step -> saves.decide(step).due(),
@@ -609,7 +609,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             ReplayStage stage, RunFolder folder, Consumer<RunNews> watchers, ActorRef<RunUpdate> parent) {
         RunFiles ports = new RunFiles(
                 folder,
-                book.shardSetup(feed.source().node(), feed.source().repaired()),
+                dataState.shardSetup(feed.source().node(), feed.source().repaired()),
                 node.clock(),
                 System::nanoTime,
                 watchers,

@@ -11,8 +11,8 @@ public final class TrainingSettings {
     private TrainingSettings() {}
 
     /** Settings for the node of a single command, such as {@code train --new-chapter}. */
-    public static Map<String, Object> withNewChapter(boolean asked) {
-        return asked ? Map.of(NEW_CHAPTER, true) : Map.of();
+    public static Map<String, Object> withNewChapter(boolean enabled) {
+        return enabled ? Map.of(NEW_CHAPTER, true) : Map.of();
     }
 
     static boolean newChapter(Config node) {
@@ -23,7 +23,7 @@ public final class TrainingSettings {
         return node.getBytes("steel.data.check-rate");
     }
 
-    static Duration scrubEvery(Config node) {
+    static Duration scrubInterval(Config node) {
         return node.getDuration("steel.checkpoints.scrub-every");
     }
 }

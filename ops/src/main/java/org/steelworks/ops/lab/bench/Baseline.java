@@ -35,7 +35,7 @@ public enum Baseline {
     /** Looks up a baseline by its key. */
     public static Baseline of(String key) {
         return Arrays.stream(values())
-                .filter(rival -> rival.key.equals(key))
+                .filter(baseline -> baseline.key.equals(key))
                 .findAny()
                 .orElseThrow(() -> new IllegalArgumentException("--against " + key + ": the known baselines are "
                         + Arrays.stream(values()).map(Baseline::key).collect(Collectors.joining(", "))));

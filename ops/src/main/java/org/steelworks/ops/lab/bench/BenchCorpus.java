@@ -49,7 +49,7 @@ public record BenchCorpus(Path file, long bytes, long documents) {
     }
 
     /** Generates a corpus of the given size from the quickstart documents, using successive seeds. */
-    public static BenchCorpus make(Path folder, int megabytes) throws IOException {
+    public static BenchCorpus generate(Path folder, int megabytes) throws IOException {
         Path file = folder.resolve("corpus.jsonl");
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
             long written = 0;
@@ -65,15 +65,15 @@ public record BenchCorpus(Path file, long bytes, long documents) {
     }
 
     /** Copies JSON Lines documents and returns the bytes of text copied. Skips other formats and malformed records. */
-    private static long copyTexts(Path source, OutputStream out, long most) throws IOException {
+    private static long copyTexts(Path source, OutputStream out, long maxBytes) throws IOException {
         String name = source.getFileName().toString();
         if (!name.contains(".jsonl")) {
             return 0;
         }
         long copied = 0;
         try (BufferedReader lines = new BufferedReader(
-                new InputStreamReader(RawFile.unpacked(name, RawFile.open(source, 0)), StandardCharsets.UTF_8))) {
-            for (String line = lines.readLine(); line != null && copied < most; line = lines.readLine()) {
+                new InputStreamReader(RawFile.decompressed(name, RawFile.open(source, 0)), StandardCharsets.UTF_8))) {
+            for (String line = lines.readLine(); line != null && copied < maxBytes; line = lines.readLine()) {
                 String text = text(line);
                 if (text != null) {
                     out.write((JSON.createObjectNode().put("text", text) + "\n").getBytes(StandardCharsets.UTF_8));

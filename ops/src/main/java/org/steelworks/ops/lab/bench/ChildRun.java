@@ -27,7 +27,7 @@ record ChildRun(String output, Map<Long, Long> peaks) {
     private static final int TAIL_LINES = 10;
 
     /** The launcher's tuning variables, which a baseline must not inherit. */
-    private static final Set<String> LAUNCHER = Set.of(
+    private static final Set<String> LAUNCHER_VARIABLES = Set.of(
             "OMP_NUM_THREADS",
             "MKL_NUM_THREADS",
             "MALLOC_ARENA_MAX",
@@ -50,7 +50,7 @@ record ChildRun(String output, Map<Long, Long> peaks) {
             throws IOException {
         Path out = Files.createTempFile(folder, "out", ".txt");
         ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
-        builder.environment().keySet().removeAll(LAUNCHER);
+        builder.environment().keySet().removeAll(LAUNCHER_VARIABLES);
         builder.environment().putAll(environment);
         builder.redirectOutput(out.toFile()).redirectError(log.toFile());
         ChildProcess process;
@@ -66,19 +66,19 @@ record ChildRun(String output, Map<Long, Long> peaks) {
                 if (poll % POLLS_PER_SEARCH == 0) {
                     descendants = process.handle().descendants().toList();
                 }
-                note(process.pid(), peaks);
-                descendants.forEach(each -> note(each.pid(), peaks));
+                recordPeak(process.pid(), peaks);
+                descendants.forEach(descendant -> recordPeak(descendant.pid(), peaks));
             }
         } catch (InterruptedIOException e) {
             throw new BenchFailure("interrupted while " + command.get(0) + " ran", e);
         }
-        String written = Files.readString(out, StandardCharsets.UTF_8);
+        String stdout = Files.readString(out, StandardCharsets.UTF_8);
         int code = process.waitFor();
         if (code != 0) {
             throw new BenchFailure(
                     command.get(0) + " ended with code " + code + ": " + LogTail.read(log, 0, TAIL_LINES));
         }
-        return new ChildRun(written, peaks);
+        return new ChildRun(stdout, peaks);
     }
 
     /** The largest peak of a single process, bytes. */
@@ -87,7 +87,7 @@ record ChildRun(String output, Map<Long, Long> peaks) {
     }
 
     /** Sum of the peaks of all processes, bytes. */
-    long allPeaks() {
+    long sumOfPeaks() {
         return peaks.values().stream().mapToLong(Long::longValue).sum();
     }
 
@@ -97,7 +97,7 @@ record ChildRun(String output, Map<Long, Long> peaks) {
         return stripped.substring(stripped.lastIndexOf('\n') + 1);
     }
 
-    private static void note(long pid, Map<Long, Long> peaks) {
+    private static void recordPeak(long pid, Map<Long, Long> peaks) {
         try {
             for (String line : Files.readAllLines(Path.of("/proc", Long.toString(pid), "status"))) {
                 if (line.startsWith("VmHWM:")) {

@@ -61,14 +61,14 @@ public final class DataComparison {
         Map<String, DataJob> jobs = new LinkedHashMap<>();
         String documents = InputNames.of(List.of(corpus.file())).get(0) + ".jsonl";
         DataOutput.Place cleaned = out -> DataOutput.documents(out.resolve(documents));
-        jobs.put(STEEL, DataJob.steel("0", cleaning(tools, corpus, recipe, 1), cleaned));
+        jobs.put(STEEL, DataJob.steel("0", prepareCommand(tools, corpus, recipe, 1), cleaned));
         if (Runtime.getRuntime().availableProcessors() > 1) {
-            jobs.put(STEEL + "_two_threads", DataJob.steel("0,1", cleaning(tools, corpus, recipe, 2), cleaned));
+            jobs.put(STEEL + "_two_threads", DataJob.steel("0,1", prepareCommand(tools, corpus, recipe, 2), cleaned));
             jobs.put(
                     STEEL + "_two_processes",
                     DataJob.both(
-                            DataJob.steel("0", cleaning(tools, corpus, recipe, 1), cleaned),
-                            DataJob.steel("1", cleaning(tools, corpus, recipe, 1), cleaned)));
+                            DataJob.steel("0", prepareCommand(tools, corpus, recipe, 1), cleaned),
+                            DataJob.steel("1", prepareCommand(tools, corpus, recipe, 1), cleaned)));
         }
         if (tools.python != null) {
             List<String> arguments = List.of(corpus.file().toString(), "--recipe", baselineRecipe.toString());
@@ -77,12 +77,12 @@ public final class DataComparison {
                     "data_juicer_operators",
                     DataJob.python(tools.python, tools.script, words("prepare", arguments), clean));
             jobs.put(
-                    "data_juicer", DataJob.pythonWhole(tools.python, tools.script, words("process", arguments), clean));
+                    "data_juicer", DataJob.pythonWithStartup(tools.python, tools.script, words("process", arguments), clean));
         }
         return new DataComparison("prepare", corpus, jobs, pairs, progress);
     }
 
-    private static List<String> cleaning(Tools tools, BenchCorpus corpus, String recipe, int threads) {
+    private static List<String> prepareCommand(Tools tools, BenchCorpus corpus, String recipe, int threads) {
         return List.of(
                 tools.steel.toString(),
                 "prepare",
@@ -134,7 +134,7 @@ public final class DataComparison {
     }
 
     /** A task's name, its baseline's name, and the reader for both outputs. */
-    private record Task(String name, String rival, DataOutput.Place output) {}
+    private record Task(String name, String baselineName, DataOutput.Place output) {}
 
     private static DataComparison withTokenizer(
             Task task,
@@ -149,7 +149,7 @@ public final class DataComparison {
         if (tools.python != null) {
             List<String> arguments =
                     List.of(task.name(), corpus.file().toString(), "--tokenizer", tokenizer.toString());
-            jobs.put(task.rival(), DataJob.python(tools.python, tools.script, arguments, task.output()));
+            jobs.put(task.baselineName(), DataJob.python(tools.python, tools.script, arguments, task.output()));
         }
         return new DataComparison(task.name(), corpus, jobs, pairs, progress);
     }
@@ -167,9 +167,9 @@ public final class DataComparison {
         PairedRuns<DataJob.Run> paired = new PairedRuns<>(run -> "%.2f MB/s".formatted(megabytes / run.seconds())
                 + difference(run, runs).map(text -> ", " + text).orElse(""));
         jobs.forEach((name, job) -> runs.put(name, paired.add(name.replace('_', ' '), () -> {
-            Path own = Files.createDirectories(folder.resolve(name));
-            DataJob.Run run = job.run(own);
-            Disk.delete(own);
+            Path jobFolder = Files.createDirectories(folder.resolve(name));
+            DataJob.Run run = job.run(jobFolder);
+            Disk.delete(jobFolder);
             Optional<String> difference = runs.get(STEEL).isEmpty() ? Optional.empty() : difference(run, runs);
             if (difference.isPresent() && isOurs(name)) {
                 throw new BenchFailure(name + " " + difference.get() + "; please report it with the corpus");
@@ -192,29 +192,29 @@ public final class DataComparison {
         return run.output().differenceFrom(runs.get(STEEL).get(0).output(), STEEL);
     }
 
-    private void describe(ObjectNode node, String name, List<DataJob.Run> of, Map<String, List<DataJob.Run>> runs) {
+    private void describe(ObjectNode node, String name, List<DataJob.Run> jobRuns, Map<String, List<DataJob.Run>> runs) {
         double megabytes = corpus.bytes() / 1e6;
-        Figures.put(node, "mb_per_second", of, run -> megabytes / run.seconds());
-        node.put("peak_mib", of.stream().mapToLong(DataJob.Run::peakBytes).max().orElse(0) >> 20);
-        DataOutput output = of.get(0).output();
-        ObjectNode made = node.putObject("output");
-        made.put(output.of(), output.items().size()).put("digest", output.digest());
+        Figures.put(node, "mb_per_second", jobRuns, run -> megabytes / run.seconds());
+        node.put("peak_mib", jobRuns.stream().mapToLong(DataJob.Run::peakBytes).max().orElse(0) >> 20);
+        DataOutput output = jobRuns.get(0).output();
+        ObjectNode outputNode = node.putObject("output");
+        outputNode.put(output.of(), output.items().size()).put("digest", output.digest());
         if (name.equals(STEEL)) {
             return;
         }
-        String difference = of.stream()
+        String difference = jobRuns.stream()
                 .map(run -> difference(run, runs))
                 .flatMap(Optional::stream)
                 .findFirst()
                 .orElse("");
-        made.put("same_as_steel", difference.isEmpty());
+        outputNode.put("same_as_steel", difference.isEmpty());
         if (!difference.isEmpty()) {
-            made.put("difference", difference);
+            outputNode.put("difference", difference);
         }
         if (isOurs(name)) {
-            Figures.put(node, "speed_up", Median.ofRatios(runs.get(STEEL), of, DataJob.Run::seconds));
+            Figures.put(node, "speed_up", Median.ofRatios(runs.get(STEEL), jobRuns, DataJob.Run::seconds));
         } else {
-            Figures.put(node, "ratio", Median.ofRatios(of, runs.get(STEEL), DataJob.Run::seconds));
+            Figures.put(node, "ratio", Median.ofRatios(jobRuns, runs.get(STEEL), DataJob.Run::seconds));
         }
     }
 }

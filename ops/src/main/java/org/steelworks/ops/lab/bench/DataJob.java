@@ -34,13 +34,13 @@ interface DataJob {
      */
     static DataJob steel(String cores, List<String> command, DataOutput.Place output) {
         return folder -> {
-            List<String> whole = new ArrayList<>(List.of("taskset", "-c", cores));
+            List<String> pinnedCommand = new ArrayList<>(List.of("taskset", "-c", cores));
             Path out = folder.resolve("out");
-            command.forEach(word -> whole.add(word.replace("{out}", out.toString())));
+            command.forEach(word -> pinnedCommand.add(word.replace("{out}", out.toString())));
             long startNs = System.nanoTime();
-            ChildRun child = ChildRun.of(whole, Map.of(), folder, folder.resolve("steel.log"));
+            ChildRun child = ChildRun.of(pinnedCommand, Map.of(), folder, folder.resolve("steel.log"));
             double seconds = (System.nanoTime() - startNs) / 1e9;
-            return new Run(seconds, child.largestPeak(), output.in(out));
+            return new Run(seconds, child.largestPeak(), output.read(out));
         };
     }
 
@@ -50,11 +50,11 @@ interface DataJob {
      */
     static DataJob both(DataJob first, DataJob second) {
         return folder -> {
-            Path other = Files.createDirectories(folder.resolve("second"));
-            CompletableFuture<Run> beside = CompletableFuture.supplyAsync(
+            Path secondFolder = Files.createDirectories(folder.resolve("second"));
+            CompletableFuture<Run> secondFuture = CompletableFuture.supplyAsync(
                     () -> {
                         try {
-                            return second.run(other);
+                            return second.run(secondFolder);
                         } catch (IOException e) {
                             throw new UncheckedIOException(e);
                         }
@@ -65,14 +65,14 @@ interface DataJob {
                 run = first.run(folder);
             } finally {
                 // Wait for the second job, because its folder is about to be deleted.
-                beside.handle((done, failure) -> done).join();
+                secondFuture.handle((done, failure) -> done).join();
             }
-            Run there = beside.join();
-            there.output().differenceFrom(run.output(), "the first").ifPresent(difference -> {
+            Run secondRun = secondFuture.join();
+            secondRun.output().differenceFrom(run.output(), "the first").ifPresent(difference -> {
                 throw new BenchFailure("the second of two concurrent processes " + difference);
             });
-            double seconds = Math.max(run.seconds(), there.seconds());
-            return new Run(seconds / 2, Math.max(run.peakBytes(), there.peakBytes()), run.output());
+            double seconds = Math.max(run.seconds(), secondRun.seconds());
+            return new Run(seconds / 2, Math.max(run.peakBytes(), secondRun.peakBytes()), run.output());
         };
     }
 
@@ -85,12 +85,12 @@ interface DataJob {
      * Runs a program through the Python script on one core. The time includes start-up and imports, as for
      * {@code steel}.
      */
-    static DataJob pythonWhole(String python, Path script, List<String> arguments, DataOutput.Place output) {
+    static DataJob pythonWithStartup(String python, Path script, List<String> arguments, DataOutput.Place output) {
         return python(python, script, arguments, output, true);
     }
 
     private static DataJob python(
-            String python, Path script, List<String> arguments, DataOutput.Place output, boolean whole) {
+            String python, Path script, List<String> arguments, DataOutput.Place output, boolean includeStartup) {
         return folder -> {
             Path out = Files.createDirectories(folder.resolve("out"));
             List<String> words = new ArrayList<>(List.of("taskset", "-c", "0", python, script.toString()));
@@ -102,10 +102,10 @@ interface DataJob {
                     Map.of("OMP_NUM_THREADS", "1", "RAYON_NUM_THREADS", "1"),
                     folder,
                     folder.resolve("python.log"));
-            double wholeSeconds = (System.nanoTime() - startNs) / 1e9;
-            JsonNode told = JSON.readTree(child.lastLine());
-            double seconds = whole ? wholeSeconds : told.path("seconds").asDouble();
-            return new Run(seconds, child.largestPeak(), output.in(out));
+            double totalSeconds = (System.nanoTime() - startNs) / 1e9;
+            JsonNode result = JSON.readTree(child.lastLine());
+            double seconds = includeStartup ? totalSeconds : result.path("seconds").asDouble();
+            return new Run(seconds, child.largestPeak(), output.read(out));
         };
     }
 }

@@ -34,7 +34,7 @@ record DataOutput(String of, List<Digest128> items) {
 
     /** Finds the output in the folder of a run. */
     interface Place {
-        DataOutput in(Path folder) throws IOException;
+        DataOutput read(Path folder) throws IOException;
     }
 
     /** Digests the text of each kept document. */
@@ -45,9 +45,9 @@ record DataOutput(String of, List<Digest128> items) {
     /** Digests the token ids of each document. */
     static DataOutput ids(Path file) throws IOException {
         return new DataOutput("texts", lines(file, "ids", (ids, digest) -> {
-            int[] each = new int[ids.size()];
-            Arrays.setAll(each, i -> ids.get(i).intValue());
-            put(digest, each);
+            int[] tokenIds = new int[ids.size()];
+            Arrays.setAll(tokenIds, i -> ids.get(i).intValue());
+            put(digest, tokenIds);
         }));
     }
 
@@ -60,7 +60,7 @@ record DataOutput(String of, List<Digest128> items) {
         List<Digest128> blocks = new ArrayList<>();
         int filled = 0;
         int[] ids = new int[length];
-        for (Path file : Disk.list(folder, one -> one.toString().endsWith(".bin"))) {
+        for (Path file : Disk.list(folder, path -> path.toString().endsWith(".bin"))) {
             try (ShardFile shard = ShardFile.open(file, length)) {
                 for (long block = 0; block < shard.blocks(); block++) {
                     shard.read(block, ids, 0);
@@ -78,7 +78,7 @@ record DataOutput(String of, List<Digest128> items) {
         void put(JsonNode value, DigestStream digest);
     }
 
-    private static List<Digest128> lines(Path file, String key, Putting putting) throws IOException {
+    private static List<Digest128> lines(Path file, String key, Putting hasher) throws IOException {
         List<Digest128> items = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -87,7 +87,7 @@ record DataOutput(String of, List<Digest128> items) {
                     throw new BenchFailure(file + " line " + (items.size() + 1) + " has no key \"" + key + "\"");
                 }
                 DigestStream digest = new DigestStream();
-                putting.put(value, digest);
+                hasher.put(value, digest);
                 items.add(digest.digest());
             }
         }
@@ -114,10 +114,10 @@ record DataOutput(String of, List<Digest128> items) {
         if (items.equals(other.items)) {
             return Optional.empty();
         }
-        int same = 0;
-        while (same < Math.min(items.size(), other.items.size())
-                && items.get(same).equals(other.items.get(same))) {
-            same++;
+        int commonPrefix = 0;
+        while (commonPrefix < Math.min(items.size(), other.items.size())
+                && items.get(commonPrefix).equals(other.items.get(commonPrefix))) {
+            commonPrefix++;
         }
         return Optional.of(String.format(
                 Locale.ROOT,
@@ -127,15 +127,15 @@ record DataOutput(String of, List<Digest128> items) {
                 items.size(),
                 of,
                 other.items.size(),
-                without(other),
+                countMissingFrom(other),
                 nameOfOther,
-                other.without(this),
+                other.countMissingFrom(this),
                 nameOfOther,
-                same + 1));
+                commonPrefix + 1));
     }
 
     /** Counts the items that {@code other} lacks, with multiplicity. */
-    private int without(DataOutput other) {
+    private int countMissingFrom(DataOutput other) {
         Map<Digest128, Integer> left = new HashMap<>();
         other.items.forEach(item -> left.merge(item, 1, Integer::sum));
         int lacking = 0;

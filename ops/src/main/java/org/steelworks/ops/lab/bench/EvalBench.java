@@ -34,7 +34,7 @@ public record EvalBench(
     /** The maximum difference in log-likelihood, the usual tolerance for lm-eval results. */
     static final double TOLERANCE = 1e-4;
 
-    private static final String RIVAL = "lm-eval";
+    private static final String BASELINE_NAME = "lm-eval";
     private static final int EXAMPLES = 5;
 
     public EvalBench {
@@ -48,27 +48,27 @@ public record EvalBench(
      * One evaluation, excluding start-up.
      *
      * @param seconds the wall time for all questions
-     * @param processor the CPU time in seconds
+     * @param cpuSeconds the CPU time in seconds
      * @param scores the log-likelihoods of all answer letters, by question
      */
-    record Sample(double seconds, double processor, List<Double> scores) {}
+    record Sample(double seconds, double cpuSeconds, List<Double> scores) {}
 
     /** Runs the benchmark. Every pair starts with an empty cache. */
     public ObjectNode run(Path folder) throws IOException {
-        if (baseline != null && !baseline.programs(folder).contains(RIVAL)) {
+        if (baseline != null && !baseline.programs(folder).contains(BASELINE_NAME)) {
             throw new BenchFailure(baseline.python()
                     + " has no lm-eval with transformers (pip install -r bench/requirements.txt): name an"
                     + " interpreter that has it with --python");
         }
         Path model = UntrainedFolder.write(spec, folder);
-        Path exam = Files.createDirectories(folder.resolve("exam"));
-        InventedExam.write(exam, EXAMPLES, questions, UntrainedFolder.SEED);
+        Path dataset = Files.createDirectories(folder.resolve("exam"));
+        InventedExam.write(dataset, EXAMPLES, questions, UntrainedFolder.SEED);
         // Warm up the JIT.
-        ask(model, exam);
+        evaluate(model, dataset);
         PairedRuns<Sample> runs = new PairedRuns<>(sample -> "%.0f ms per question, %.0f ms of CPU time"
-                .formatted(1e3 * sample.seconds / questions, 1e3 * sample.processor / questions));
-        List<Sample> ours = runs.add("steel", () -> ask(model, exam));
-        List<Sample> theirs = runs.addIf(baseline != null, RIVAL, () -> baselineSample(model, exam, folder));
+                .formatted(1e3 * sample.seconds / questions, 1e3 * sample.cpuSeconds / questions));
+        List<Sample> ours = runs.add("steel", () -> evaluate(model, dataset));
+        List<Sample> theirs = runs.addIf(baseline != null, BASELINE_NAME, () -> baselineSample(model, dataset, folder));
         runs.run(pairs, progress);
         double difference = 0;
         for (int i = 0; i < theirs.size(); i++) {
@@ -80,35 +80,35 @@ public record EvalBench(
         report.put("questions", questions).put("examples", EXAMPLES);
         put(report.putObject("steel"), ours);
         if (baseline != null) {
-            ObjectNode rival = report.putObject("baselines").putObject(RIVAL);
-            put(rival, theirs);
+            ObjectNode baselineNode = report.putObject("baselines").putObject(BASELINE_NAME);
+            put(baselineNode, theirs);
             // Divide their time by ours, so that higher is better as in the other benchmarks.
-            Figures.put(rival, "ratio", Median.ofRatios(theirs, ours, Sample::seconds));
-            Figures.put(rival, "processor_ratio", Median.ofRatios(theirs, ours, Sample::processor));
-            rival.put("largest_difference", "%.1e".formatted(difference));
+            Figures.put(baselineNode, "ratio", Median.ofRatios(theirs, ours, Sample::seconds));
+            Figures.put(baselineNode, "processor_ratio", Median.ofRatios(theirs, ours, Sample::cpuSeconds));
+            baselineNode.put("largest_difference", "%.1e".formatted(difference));
         }
         return report;
     }
 
-    private Sample ask(Path model, Path exam) throws IOException {
-        PromptOptions asking = new PromptOptions(false, false, false, true, Style.LM_EVAL, "");
-        EvalSpec asked = new EvalSpec(
+    private Sample evaluate(Path model, Path dataset) throws IOException {
+        PromptOptions promptOptions = new PromptOptions(false, false, false, true, Style.LM_EVAL, "");
+        EvalSpec evalSpec = new EvalSpec(
                 model,
                 null,
                 List.of(EvalTask.CMMLU),
-                exam,
-                exam,
+                dataset,
+                dataset,
                 EvalSpec.ALL,
                 EXAMPLES,
                 List.of(),
                 ModelDevice.cpu(threads),
-                asking);
+                promptOptions);
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         List<Sample> samples = new ArrayList<>();
-        EvalRun.open(asked, evaluation -> {
+        EvalRun.open(evalSpec, evaluation -> {
             List<Double> scores = new ArrayList<>();
             long startNs = System.nanoTime();
-            long processorNs = system.getProcessCpuTime();
+            long startCpuNs = system.getProcessCpuTime();
             for (Map.Entry<String, Long> task : evaluation.samples().entrySet()) {
                 evaluation.compute(task.getKey(), 0, task.getValue(), (line, sample) -> {
                     for (JsonNode letter : line.path("filtered_resps")) {
@@ -117,21 +117,21 @@ public record EvalBench(
                 });
             }
             samples.add(new Sample(
-                    (System.nanoTime() - startNs) / 1e9, (system.getProcessCpuTime() - processorNs) / 1e9, scores));
+                    (System.nanoTime() - startNs) / 1e9, (system.getProcessCpuTime() - startCpuNs) / 1e9, scores));
         });
         return samples.get(0);
     }
 
-    private Sample baselineSample(Path model, Path exam, Path folder) throws IOException {
+    private Sample baselineSample(Path model, Path dataset, Path folder) throws IOException {
         String subject = ChoiceExam.CMMLU.nameOf(InventedExam.SUBJECT);
         JsonNode measured = baseline.run(
                 List.of(
                         "--case",
-                        RIVAL,
+                        BASELINE_NAME,
                         "--model",
                         model.toString(),
                         "--exam",
-                        exam.toString(),
+                        dataset.toString(),
                         "--description",
                         LetterTask.CMMLU_LM_EVAL.header(subject),
                         "--examples",
@@ -175,6 +175,6 @@ public record EvalBench(
 
     private void put(ObjectNode node, List<Sample> samples) {
         Figures.put(node, "ms_per_question", samples, sample -> 1e3 * sample.seconds / questions);
-        Figures.put(node, "processor_ms_per_question", samples, sample -> 1e3 * sample.processor / questions);
+        Figures.put(node, "processor_ms_per_question", samples, sample -> 1e3 * sample.cpuSeconds / questions);
     }
 }

@@ -60,9 +60,9 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
 
     /** Returns a one-layer model whose vocabulary is sized to give the requested gradient size. */
     private ModelSpec model() {
-        long wanted = ((long) mebibytes << 20) / Float.BYTES;
+        long targetElements = ((long) mebibytes << 20) / Float.BYTES;
         long layer = ParameterTable.of(model(1)).elements() - 2L * HIDDEN;
-        return model((int) Math.max(1, (wanted - layer) / (2L * HIDDEN)));
+        return model((int) Math.max(1, (targetElements - layer) / (2L * HIDDEN)));
     }
 
     private static ModelSpec model(int vocabulary) {
@@ -90,27 +90,27 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
 
     /** Runs all members and returns the result of member 0. The first failure stops the others and is reported. */
     ChildRun inProcesses(IntFunction<List<String>> commands, Map<String, String> environment, Path folder) {
-        ExecutorService waiting = Executors.newFixedThreadPool(members);
-        AtomicReference<Throwable> first = new AtomicReference<>();
+        ExecutorService executor = Executors.newFixedThreadPool(members);
+        AtomicReference<Throwable> firstFailure = new AtomicReference<>();
         try {
             List<CompletableFuture<ChildRun>> runs = new ArrayList<>();
             for (int member = 0; member < members; member++) {
                 List<String> command = commands.apply(member);
                 Path log = folder.resolve("member-" + member + ".log");
-                runs.add(CompletableFuture.supplyAsync(() -> child(command, environment, folder, log), waiting)
+                runs.add(CompletableFuture.supplyAsync(() -> child(command, environment, folder, log), executor)
                         .whenComplete((run, error) -> {
-                            if (error != null && first.compareAndSet(null, error)) {
-                                waiting.shutdownNow();
+                            if (error != null && firstFailure.compareAndSet(null, error)) {
+                                executor.shutdownNow();
                             }
                         }));
             }
             CompletableFuture.allOf(runs.toArray(CompletableFuture[]::new)).join();
             return runs.get(0).join();
         } catch (CompletionException e) {
-            Throwable cause = first.get() instanceof CompletionException wrapped ? wrapped.getCause() : first.get();
+            Throwable cause = firstFailure.get() instanceof CompletionException wrapped ? wrapped.getCause() : firstFailure.get();
             throw new BenchFailure("a member of the exchange failed: " + cause.getMessage(), cause);
         } finally {
-            waiting.shutdownNow();
+            executor.shutdownNow();
         }
     }
 
@@ -138,20 +138,20 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
      * @param addresses of all members if each is on its own machine; otherwise empty
      */
     List<String> command(int member, int warmUp, Path driver, List<String> addresses, List<String> jvmFlags) {
-        ObjectNode told = JsonNodeFactory.instance.objectNode();
-        told.put("member", member).put("warmUp", warmUp).put("rounds", rounds);
-        told.put("driver", driver == null ? "" : driver.toString());
-        addresses.forEach(told.putArray("addresses")::add);
-        ArrayNode streams = told.putArray("streams");
+        ObjectNode config = JsonNodeFactory.instance.objectNode();
+        config.put("member", member).put("warmUp", warmUp).put("rounds", rounds);
+        config.put("driver", driver == null ? "" : driver.toString());
+        addresses.forEach(config.putArray("addresses")::add);
+        ArrayNode streams = config.putArray("streams");
         for (int m = 0; m < members; m++) {
             streams.add(StreamPlan.inboxStream(m, 0));
         }
-        told.set("model", ModelConfigReader.write(model()));
+        config.set("model", ModelConfigReader.write(model()));
         List<String> flags = new ArrayList<>(aeronFlags());
         flags.addAll(jvmFlags);
         List<String> command = new ArrayList<>(
                 WorkerJvm.command(HEAP_MB, 4L * mebibytes + HEAP_MB, flags, ExchangeMain.class.getName()));
-        command.add(told.toString());
+        command.add(config.toString());
         return command;
     }
 

@@ -19,26 +19,26 @@ public final class ExchangeMain {
 
     /** @param arguments one JSON object: member, streams, addresses, driver, warmUp, rounds, model */
     public static void main(String[] arguments) throws Exception {
-        JsonNode told = JSON.readTree(arguments[0]);
+        JsonNode config = JSON.readTree(arguments[0]);
         List<Endpoint> inboxes = new ArrayList<>();
-        for (JsonNode stream : told.path("streams")) {
-            String address = told.path("addresses").path(inboxes.size()).asText();
+        for (JsonNode stream : config.path("streams")) {
+            String address = config.path("addresses").path(inboxes.size()).asText();
             inboxes.add(new Endpoint("bench" + address, stream.asInt(), address));
         }
         ExchangeProbe.Settings settings = new ExchangeProbe.Settings(
-                told.path("member").asInt(),
+                config.path("member").asInt(),
                 inboxes,
-                ModelConfigReader.read(told.path("model").toString(), "the exchange's model"),
+                ModelConfigReader.read(config.path("model").toString(), "the exchange's model"),
                 1);
         AeronSettings aeron = ExchangeSettings.aeron();
-        String shared = told.path("driver").asText();
-        try (MediaDriverOwner own = shared.isEmpty()
+        String sharedDriverFolder = config.path("driver").asText();
+        try (MediaDriverOwner privateDriver = sharedDriverFolder.isEmpty()
                         ? MediaDriverOwner.start(aeron, "bench", StreamPlan.sharedMemoryBytes(1, inboxes.size(), aeron))
                         : null;
                 ExchangeProbe probe =
-                        new ExchangeProbe(settings, aeron, own == null ? Path.of(shared) : own.driverFolder())) {
+                        new ExchangeProbe(settings, aeron, privateDriver == null ? Path.of(sharedDriverFolder) : privateDriver.driverFolder())) {
             System.out.println(JSON.writeValueAsString(
-                    probe.run(told.path("warmUp").asInt(), told.path("rounds").asInt())));
+                    probe.run(config.path("warmUp").asInt(), config.path("rounds").asInt())));
         }
     }
 }

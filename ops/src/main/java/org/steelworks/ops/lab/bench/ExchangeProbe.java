@@ -53,7 +53,7 @@ public final class ExchangeProbe implements AutoCloseable {
     private static final long RUN_TAG = 1;
     private static final long GENERATION = 1;
     private static final long HELLO_NS = Duration.ofMillis(100).toNanos();
-    private static final long ROUND_NS = Duration.ofSeconds(60).toNanos();
+    private static final long ROUND_TIMEOUT_NS = Duration.ofSeconds(60).toNanos();
     private static final long LINGER_NS = Duration.ofMillis(500).toNanos();
     private static final int DEVICE_QUEUE = 1 << 12;
 
@@ -78,7 +78,7 @@ public final class ExchangeProbe implements AutoCloseable {
     public record Measurement(List<Double> seconds, double cpuSeconds) {}
 
     private final Thread owner = Thread.currentThread();
-    private final int me;
+    private final int selfIndex;
     private final int members;
     private final BucketPlan buckets;
     private final LeafTree tree;
@@ -90,21 +90,21 @@ public final class ExchangeProbe implements AutoCloseable {
     private final BucketReducer reducer;
     private final DataPlane plane;
     private final IdleStrategy idle;
-    private final ConcurrentLinkedQueue<Runnable> answers = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Runnable> completions = new ConcurrentLinkedQueue<>();
     private final Map<Long, Round> rounds = new HashMap<>();
     private Throwable failure;
     private long current;
 
     /** The progress of one round. Its frames may arrive before this member starts it. */
     private final class Round {
-        final int[] rootsHere = new int[buckets.size()];
-        int reducedHere;
+        final int[] rootsReceived = new int[buckets.size()];
+        int reducedCount;
         int prepared;
     }
 
     /** Loads libtorch and connects to the media driver. */
     public ExchangeProbe(Settings settings, AeronSettings aeron, Path driverFolder) {
-        this.me = settings.member();
+        this.selfIndex = settings.member();
         this.members = settings.inboxes().size();
         ParameterTable table = ParameterTable.of(settings.model());
         this.buckets = BucketPlan.of(table);
@@ -119,16 +119,16 @@ public final class ExchangeProbe implements AutoCloseable {
         this.plane = DataPlane.openForWorker(new DataPlaneContext(
                 aeron,
                 driverFolder,
-                settings.inboxes().get(me),
+                settings.inboxes().get(selfIndex),
                 new Inbox(),
                 LinkFaults.NONE,
                 SystemNanoClock.INSTANCE,
                 aeron.idleStrategy()));
         this.roots = new RootMemory(buckets, DType.F32, plane.memory());
         this.reduced = new ReducedMemory(buckets, roots, plane.memory());
-        reduced.enterGeneration(readers(settings.inboxes().get(me).udp().isEmpty()));
+        reduced.enterGeneration(readers(settings.inboxes().get(selfIndex).udp().isEmpty()));
         this.gradient = roots.newGradient(table);
-        fill((float) (me + 1));
+        fill((float) (selfIndex + 1));
         this.reducer = new BucketReducer(tree, roots, reduced, settings.threads());
         plane.accept(RUN_TAG, GENERATION);
         others().forEach(m -> plane.connect(peer(m), settings.inboxes().get(m)));
@@ -141,7 +141,7 @@ public final class ExchangeProbe implements AutoCloseable {
      * @throws IllegalStateException when a round does not end within a minute, or its result is not the mean
      */
     public Measurement run(int warmUp, int count) {
-        meet();
+        awaitPeers();
         for (int i = 1; i <= warmUp; i++) {
             round(i);
         }
@@ -169,19 +169,19 @@ public final class ExchangeProbe implements AutoCloseable {
     }
 
     /** Exchanges greetings with all members, retrying until their streams are open. */
-    private void meet() {
-        long saidNs = System.nanoTime() - HELLO_NS;
-        boolean[] heard = new boolean[members];
-        heard[me] = true;
+    private void awaitPeers() {
+        long lastHelloNs = System.nanoTime() - HELLO_NS;
+        boolean[] greeted = new boolean[members];
+        greeted[selfIndex] = true;
         int left = members - 1;
-        long deadlineNs = System.nanoTime() + ROUND_NS;
+        long deadlineNs = System.nanoTime() + ROUND_TIMEOUT_NS;
         while (left > 0 || state(0).prepared < members - 1) {
             work(deadlineNs);
-            if (System.nanoTime() - saidNs >= HELLO_NS) {
-                saidNs = System.nanoTime();
+            if (System.nanoTime() - lastHelloNs >= HELLO_NS) {
+                lastHelloNs = System.nanoTime();
                 for (int m : others()) {
-                    if (!heard[m] && plane.connected(peer(m)) && sendPrepared(m, 0) == SendResult.SENT) {
-                        heard[m] = true;
+                    if (!greeted[m] && plane.connected(peer(m)) && sendPrepared(m, 0) == SendResult.SENT) {
+                        greeted[m] = true;
                         left--;
                     }
                 }
@@ -193,21 +193,21 @@ public final class ExchangeProbe implements AutoCloseable {
         current = number;
         // Reset the buffers as at the start of a step.
         reduced.drop();
-        roots.dropOwn();
-        roots.keepOwn(root(me), gradient);
+        roots.dropLocal();
+        roots.putLocal(root(selfIndex), gradient);
         Round round = state(number);
         for (int b = 0; b < buckets.size(); b++) {
-            if (primary(b) == me) {
-                reduceIfWhole(round, b);
+            if (primary(b) == selfIndex) {
+                reduceIfComplete(round, b);
             } else {
                 send(
                         primary(b),
-                        FrameKey.gradient(RUN_TAG, GENERATION, number, me, b, root(me)),
-                        roots.own(b, root(me)));
+                        FrameKey.gradient(RUN_TAG, GENERATION, number, selfIndex, b, root(selfIndex)),
+                        roots.local(b, root(selfIndex)));
             }
         }
-        long deadlineNs = System.nanoTime() + ROUND_NS;
-        while (round.reducedHere < buckets.size()) {
+        long deadlineNs = System.nanoTime() + ROUND_TIMEOUT_NS;
+        while (round.reducedCount < buckets.size()) {
             work(deadlineNs);
         }
         others().forEach(m -> sendPrepared(m, number));
@@ -219,40 +219,40 @@ public final class ExchangeProbe implements AutoCloseable {
 
     private void work(long deadlineNs) {
         int done = plane.doWork();
-        for (Runnable answer = answers.poll(); answer != null; answer = answers.poll()) {
-            answer.run();
+        for (Runnable completion = completions.poll(); completion != null; completion = completions.poll()) {
+            completion.run();
             done++;
         }
         if (failure != null) {
             throw new IllegalStateException("reducing failed: " + failure, failure);
         }
         if (System.nanoTime() - deadlineNs > 0) {
-            throw new IllegalStateException("member " + me + " waited " + ROUND_NS / 1_000_000_000L + " s in round "
-                    + current + ": " + state(current).reducedHere + " of " + buckets.size() + " buckets are here, "
+            throw new IllegalStateException("member " + selfIndex + " waited " + ROUND_TIMEOUT_NS / 1_000_000_000L + " s in round "
+                    + current + ": " + state(current).reducedCount + " of " + buckets.size() + " buckets are here, "
                     + state(current).prepared + " of " + (members - 1) + " others are done");
         }
         idle.idle(done);
     }
 
-    private void reduceIfWhole(Round round, int bucket) {
-        if (round.rootsHere[bucket] < members - 1) {
+    private void reduceIfComplete(Round round, int bucket) {
+        if (round.rootsReceived[bucket] < members - 1) {
             return;
         }
         long number = current;
-        var unused = device.submit("reduce bucket " + bucket, () -> reducer.reduce(bucket, gathered, me))
-                .whenComplete((result, error) -> answer(() -> {
+        var unused = device.submit("reduce bucket " + bucket, () -> reducer.reduce(bucket, gathered, selfIndex))
+                .whenComplete((result, error) -> post(() -> {
                     if (error != null || result.isEmpty()) {
                         failure = error == null ? new IllegalStateException("a root is gone") : error;
                         return;
                     }
-                    round.reducedHere++;
+                    round.reducedCount++;
                     others().forEach(m ->
-                            send(m, FrameKey.reduced(RUN_TAG, GENERATION, number, me, bucket), reduced.bytes(bucket)));
+                            send(m, FrameKey.reduced(RUN_TAG, GENERATION, number, selfIndex, bucket), reduced.bytes(bucket)));
                 }));
     }
 
-    private void answer(Runnable task) {
-        answers.add(task);
+    private void post(Runnable task) {
+        completions.add(task);
         LockSupport.unpark(owner);
     }
 
@@ -260,18 +260,18 @@ public final class ExchangeProbe implements AutoCloseable {
         SendResult result = plane.send(peer(to), key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
         if (result != SendResult.SENT) {
             throw new IllegalStateException(
-                    "member " + me + " cannot send " + key + " to member " + to + ": " + result);
+                    "member " + selfIndex + " cannot send " + key + " to member " + to + ": " + result);
         }
     }
 
     private SendResult sendPrepared(int to, long round) {
-        ByteBuffer nothing = ByteBuffer.allocate(Long.BYTES);
+        ByteBuffer payload = ByteBuffer.allocate(Long.BYTES);
         return plane.send(
                 peer(to),
-                FrameKey.prepared(RUN_TAG, GENERATION, round, me),
-                nothing,
+                FrameKey.prepared(RUN_TAG, GENERATION, round, selfIndex),
+                payload,
                 0,
-                nothing.capacity(),
+                payload.capacity(),
                 SendListener.NONE);
     }
 
@@ -307,19 +307,19 @@ public final class ExchangeProbe implements AutoCloseable {
     }
 
     private List<Integer> others() {
-        return IntStream.range(0, members).filter(m -> m != me).boxed().toList();
+        return IntStream.range(0, members).filter(m -> m != selfIndex).boxed().toList();
     }
 
     /**
      * Returns the buckets that peers read from this member's shared memory. All members hold all buckets, and are
      * either all on this machine or each on its own.
      */
-    private BitSet readers(boolean together) {
-        BitSet mine = new BitSet();
+    private BitSet readers(boolean sameMachine) {
+        BitSet sharedBuckets = new BitSet();
         for (int b = 0; b < buckets.size(); b++) {
-            mine.set(b, together && members > 1 && primary(b) == me);
+            sharedBuckets.set(b, sameMachine && members > 1 && primary(b) == selfIndex);
         }
-        return mine;
+        return sharedBuckets;
     }
 
     private int primary(int bucket) {
@@ -346,8 +346,8 @@ public final class ExchangeProbe implements AutoCloseable {
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {
             return switch (key.kind()) {
-                case GRADIENT -> roots.arriving(key.bucket(), new LeafTree.Node(key.nodeLevel(), key.nodeIndex()));
-                case REDUCED -> reduced.arriving(key.bucket());
+                case GRADIENT -> roots.receiveBuffer(key.bucket(), new LeafTree.Node(key.nodeLevel(), key.nodeIndex()));
+                case REDUCED -> reduced.receiveBuffer(key.bucket());
                 case PREPARED -> ByteBuffer.allocate(totalLength);
                 default -> null;
             };
@@ -355,23 +355,23 @@ public final class ExchangeProbe implements AutoCloseable {
 
         @Override
         public boolean onRemote(FrameKey key, int totalLength, RemoteItem item) {
-            if (key.kind() == FrameKind.REDUCED && reduced.keep(key.bucket(), item)) {
-                state(key.step()).reducedHere++;
+            if (key.kind() == FrameKind.REDUCED && reduced.attachRemote(key.bucket(), item)) {
+                state(key.step()).reducedCount++;
                 return true;
             }
             if (key.kind() != FrameKind.GRADIENT) {
                 return false;
             }
-            roots.keepRemote(key.bucket(), new LeafTree.Node(key.nodeLevel(), key.nodeIndex()), item);
+            roots.putRemote(key.bucket(), new LeafTree.Node(key.nodeLevel(), key.nodeIndex()), item);
             onRoot(key);
             return true;
         }
 
         private void onRoot(FrameKey key) {
             Round round = state(key.step());
-            round.rootsHere[key.bucket()]++;
+            round.rootsReceived[key.bucket()]++;
             if (key.step() == current) {
-                reduceIfWhole(round, key.bucket());
+                reduceIfComplete(round, key.bucket());
             }
         }
 
@@ -381,7 +381,7 @@ public final class ExchangeProbe implements AutoCloseable {
             if (key.kind() == FrameKind.GRADIENT) {
                 onRoot(key);
             } else if (key.kind() == FrameKind.REDUCED) {
-                round.reducedHere++;
+                round.reducedCount++;
             } else {
                 round.prepared++;
             }

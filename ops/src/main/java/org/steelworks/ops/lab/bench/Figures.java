@@ -13,7 +13,7 @@ final class Figures {
     /** Writes the median as {@code name}, and the minimum and maximum as {@code name_range}. */
     static void put(ObjectNode node, String name, Median median) {
         node.put(name, round(median.value()));
-        node.putArray(name + "_range").add(round(median.least())).add(round(median.most()));
+        node.putArray(name + "_range").add(round(median.min())).add(round(median.max()));
     }
 
     static double round(double value) {

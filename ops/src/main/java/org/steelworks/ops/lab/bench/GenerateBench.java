@@ -25,27 +25,27 @@ import org.steelworks.gpu.generate.Sampling;
  *
  * @param model the model; its sequence length is the prompt length
  * @param newTokens the number of tokens to generate, at least 2
- * @param texts the number of concurrent sequences
+ * @param sequences the number of concurrent sequences
  * @param baseline null for none
  */
 public record GenerateBench(
         BenchModel model,
         int newTokens,
-        int texts,
+        int sequences,
         int threads,
         TorchBaseline baseline,
         int pairs,
         Consumer<String> progress) {
     private static final String TRANSFORMERS = "transformers";
     private static final long SEED = 1;
-    private static final int MOST_TEXTS = 256;
+    private static final int MAX_SEQUENCES = 256;
 
     public GenerateBench {
         if (newTokens < 2) {
             throw new BenchFailure("--new-tokens " + newTokens + ": decoding is measured from the second token on");
         }
-        if (texts < 1 || texts > MOST_TEXTS) {
-            throw new BenchFailure("--texts " + texts + ": give 1 to " + MOST_TEXTS);
+        if (sequences < 1 || sequences > MAX_SEQUENCES) {
+            throw new BenchFailure("--texts " + sequences + ": give 1 to " + MAX_SEQUENCES);
         }
     }
 
@@ -57,10 +57,10 @@ public record GenerateBench(
         Optional<TorchBaseline> library = library(folder);
         Path exported = library.isEmpty() ? null : UntrainedFolder.write(spec(), folder);
         try (LanguageModel loaded = LanguageModel.untrained(spec(), SEED, null, ModelDevice.cpu(threads))) {
-            write(loaded);
+            measureGeneration(loaded);
             PairedRuns<Sample> runs = new PairedRuns<>(
                     sample -> "prefills %.0f and decodes %.1f tokens/s".formatted(sample.prefill, sample.decode));
-            List<Sample> ours = runs.add("steel", () -> write(loaded));
+            List<Sample> ours = runs.add("steel", () -> measureGeneration(loaded));
             List<Sample> eager = runs.addIf(baseline != null, "torch", () -> baselineSample(folder));
             List<Sample> transformers =
                     runs.addIf(library.isPresent(), TRANSFORMERS, () -> librarySample(library.get(), exported, folder));
@@ -74,7 +74,7 @@ public record GenerateBench(
         report.put("bench", "generate").put("threads", threads).put("pairs", pairs);
         report.put("prompt_tokens", model.sequence())
                 .put("new_tokens", newTokens)
-                .put("texts", texts);
+                .put("texts", sequences);
         put(report.putObject("steel"), ours);
         compare(report, "eager", ours, eager);
         compare(report, TRANSFORMERS, ours, transformers);
@@ -83,10 +83,10 @@ public record GenerateBench(
 
     private static void compare(ObjectNode report, String name, List<Sample> ours, List<Sample> theirs) {
         if (!theirs.isEmpty()) {
-            ObjectNode rival = report.withObject("/baselines").putObject(name);
-            put(rival, theirs);
-            Figures.put(rival, "prefill_ratio", Median.ofRatios(ours, theirs, Sample::prefill));
-            Figures.put(rival, "decode_ratio", Median.ofRatios(ours, theirs, Sample::decode));
+            ObjectNode baselineNode = report.withObject("/baselines").putObject(name);
+            put(baselineNode, theirs);
+            Figures.put(baselineNode, "prefill_ratio", Median.ofRatios(ours, theirs, Sample::prefill));
+            Figures.put(baselineNode, "decode_ratio", Median.ofRatios(ours, theirs, Sample::decode));
         }
     }
 
@@ -96,52 +96,52 @@ public record GenerateBench(
 
     /** Returns the transformers baseline if the Python interpreter has it installed. */
     private Optional<TorchBaseline> library(Path folder) throws IOException {
-        Optional<TorchBaseline> script = baseline == null ? Optional.empty() : baseline.beside("model_baseline.py");
+        Optional<TorchBaseline> script = baseline == null ? Optional.empty() : baseline.sibling("model_baseline.py");
         return script.isPresent() && script.get().programs(folder).contains(TRANSFORMERS) ? script : Optional.empty();
     }
 
     private Sample librarySample(TorchBaseline library, Path exported, Path folder) throws IOException {
         JsonNode seconds = library.generate(
-                        TRANSFORMERS, exported, threads, model.sequence(), newTokens, List.of(texts), folder)
-                .path(Integer.toString(texts));
+                        TRANSFORMERS, exported, threads, model.sequence(), newTokens, List.of(sequences), folder)
+                .path(Integer.toString(sequences));
         double first = seconds.path("first").asDouble();
         return new Sample(
-                texts * model.sequence() / first,
-                texts * (newTokens - 1) / (seconds.path("all").asDouble() - first));
+                sequences * model.sequence() / first,
+                sequences * (newTokens - 1) / (seconds.path("all").asDouble() - first));
     }
 
-    private Sample write(LanguageModel loaded) {
+    private Sample measureGeneration(LanguageModel loaded) {
         SplittableRandom random = new SplittableRandom(SEED);
         List<List<Long>> tokensNs = new ArrayList<>();
-        CountDownLatch ended = new CountDownLatch(texts);
+        CountDownLatch ended = new CountDownLatch(sequences);
         Generator.Request request = new Generator.Request(newTokens, Sampling.GREEDY, Set.of());
         long startNs = System.nanoTime();
-        try (SharedGenerator shared = loaded.share(new SharedGenerator.Limits(texts, texts, Long.MAX_VALUE, 0))) {
-            for (int text = 0; text < texts; text++) {
+        try (SharedGenerator shared = loaded.share(new SharedGenerator.Limits(sequences, sequences, Long.MAX_VALUE, 0))) {
+            for (int sequence = 0; sequence < sequences; sequence++) {
                 int[] prompt =
                         random.ints(model.sequence(), 0, model.vocabulary()).toArray();
-                List<Long> written = new ArrayList<>();
-                tokensNs.add(written);
-                shared.begin(prompt, request, new TokenClock(written, ended), () -> false);
+                List<Long> generated = new ArrayList<>();
+                tokensNs.add(generated);
+                shared.begin(prompt, request, new TokenClock(generated, ended), () -> false);
             }
             ended.await();
         } catch (InterruptedException e) {
             throw new BenchFailure("interrupted during generation");
         }
-        long allBegunNs =
-                tokensNs.stream().mapToLong(written -> written.get(0)).max().orElseThrow();
+        long prefillEndNs =
+                tokensNs.stream().mapToLong(generated -> generated.get(0)).max().orElseThrow();
         long endNs = tokensNs.stream()
-                .mapToLong(written -> written.get(written.size() - 1))
+                .mapToLong(generated -> generated.get(generated.size() - 1))
                 .max()
                 .orElseThrow();
         // Tokens decoded while other prompts were still prefilling would distort the decode rate.
-        long written = tokensNs.stream()
+        long generated = tokensNs.stream()
                 .flatMap(List::stream)
-                .filter(ns -> ns > allBegunNs)
+                .filter(ns -> ns > prefillEndNs)
                 .count();
         return new Sample(
-                (double) texts * model.sequence() / ((allBegunNs - startNs) / 1e9),
-                written / ((endNs - allBegunNs) / 1e9));
+                (double) sequences * model.sequence() / ((prefillEndNs - startNs) / 1e9),
+                generated / ((endNs - prefillEndNs) / 1e9));
     }
 
     private Sample baselineSample(Path folder) throws IOException {
@@ -151,7 +151,7 @@ public record GenerateBench(
                 "--new-tokens",
                 Integer.toString(newTokens),
                 "--texts",
-                Integer.toString(texts),
+                Integer.toString(sequences),
                 "--threads",
                 Integer.toString(threads)));
         JsonNode measured = baseline.run(arguments, Map.of(), folder);

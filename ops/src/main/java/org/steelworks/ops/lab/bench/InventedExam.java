@@ -34,21 +34,21 @@ final class InventedExam {
     static List<String> rows(int count, SplittableRandom random) {
         List<String> rows = new ArrayList<>(List.of("Question,A,B,C,D,Answer"));
         for (int row = 0; row < count; row++) {
-            int first = random.nextInt(200, 900);
-            int gone = random.nextInt(20, 100);
-            int come = random.nextInt(20, 100);
-            int right = random.nextInt(LETTERS.length());
+            int initial = random.nextInt(200, 900);
+            int removed = random.nextInt(20, 100);
+            int added = random.nextInt(20, 100);
+            int correctOption = random.nextInt(LETTERS.length());
             StringBuilder line = new StringBuilder("%s里原来有%d件%s，早上运走了%d件，傍晚又送来了%d件。现在那里一共有多少件？"
                     .formatted(
                             PLACES.get(random.nextInt(PLACES.size())),
-                            first,
+                            initial,
                             THINGS.get(random.nextInt(THINGS.size())),
-                            gone,
-                            come));
+                            removed,
+                            added));
             for (int option = 0; option < LETTERS.length(); option++) {
-                line.append(',').append(first - gone + come + 10 * (option - right));
+                line.append(',').append(initial - removed + added + 10 * (option - correctOption));
             }
-            rows.add(line.append(',').append(LETTERS.charAt(right)).toString());
+            rows.add(line.append(',').append(LETTERS.charAt(correctOption)).toString());
         }
         return rows;
     }

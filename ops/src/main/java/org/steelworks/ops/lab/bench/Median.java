@@ -6,7 +6,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /** The median, minimum and maximum of some measurements. */
-record Median(double value, double least, double most) {
+record Median(double value, double min, double max) {
     static Median of(List<Double> values) {
         if (values.isEmpty()) {
             throw new IllegalArgumentException("nothing was measured");
@@ -27,9 +27,9 @@ record Median(double value, double least, double most) {
     }
 
     /** Summarises the pairwise ratios of a figure between two lists of samples. */
-    static <S> Median ofRatios(List<S> over, List<S> under, ToDoubleFunction<S> figure) {
-        return of(IntStream.range(0, over.size())
-                .mapToObj(pair -> figure.applyAsDouble(over.get(pair)) / figure.applyAsDouble(under.get(pair)))
+    static <S> Median ofRatios(List<S> numerators, List<S> denominators, ToDoubleFunction<S> figure) {
+        return of(IntStream.range(0, numerators.size())
+                .mapToObj(pair -> figure.applyAsDouble(numerators.get(pair)) / figure.applyAsDouble(denominators.get(pair)))
                 .toList());
     }
 }

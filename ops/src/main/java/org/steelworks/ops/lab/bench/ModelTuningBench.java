@@ -77,9 +77,9 @@ public record ModelTuningBench(
             SteelTraining.Run run = training.run(recipe, folder);
             firstLoss[0] = run.firstLoss();
             return new Sample(
-                    tokens / run.sumOfLater("seconds"),
+                    tokens / run.sumAfterWarmUp("seconds"),
                     run.process().largestPeak() / MEBI,
-                    run.process().allPeaks() / MEBI,
+                    run.process().sumOfPeaks() / MEBI,
                     (System.nanoTime() - beganNs) / 1e9);
         });
         List<Sample> theirs = runs.addIf(baseline != null, "transformers", () -> {
@@ -108,11 +108,11 @@ public record ModelTuningBench(
                         "all_processes_peak_mib",
                         Math.round(Median.of(ours, Sample::allPeaks).value()));
         if (!theirs.isEmpty()) {
-            ObjectNode other =
+            ObjectNode baselineNode =
                     put(report.withObject("/baselines").putObject(rank > 0 ? "peft" : "transformers"), theirs);
-            Figures.put(other, "ratio", Median.ofRatios(ours, theirs, Sample::rate));
-            Figures.put(other, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peak));
-            Figures.put(other, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::allPeaks));
+            Figures.put(baselineNode, "ratio", Median.ofRatios(ours, theirs, Sample::rate));
+            Figures.put(baselineNode, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peak));
+            Figures.put(baselineNode, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::allPeaks));
         }
         ObjectNode planned = report.putObject("plan");
         compare(
@@ -142,10 +142,10 @@ public record ModelTuningBench(
     }
 
     /** Keeps the training rows for the baseline, and returns the tokens of the timed steps. */
-    private long writeRows(String shown, Path file) throws IOException {
+    private long writeRows(String rowsJsonl, Path file) throws IOException {
         List<String> lines = new ArrayList<>();
         long tokens = 0;
-        for (String line : shown.lines().toList()) {
+        for (String line : rowsJsonl.lines().toList()) {
             JsonNode row = JSON.readTree(line);
             if (!row.path("held_out").asBoolean()) {
                 tokens += lines.size() < BATCH ? 0 : row.path("ids").size();

@@ -27,7 +27,7 @@ import org.steelworks.gpu.generate.Sampling;
  * Benchmarks GRPO rollouts. Compares generating a group of completions with baselines that generate the same number of
  * tokens, and whole GRPO steps with the prediction of {@code steel plan}.
  *
- * @param answers completions per group
+ * @param completions completions per group
  * @param newTokens tokens per completion
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
@@ -35,48 +35,48 @@ public record RolloutBench(
         Path steel,
         ModelSpec spec,
         int threads,
-        int answers,
+        int completions,
         int newTokens,
         TorchBaseline baseline,
         int pairs,
         Consumer<String> progress) {
-    private static final List<String> RIVALS = List.of("transformers", "llama.cpp");
-    private static final int PROMPT = 64;
+    private static final List<String> BASELINES = List.of("transformers", "llama.cpp");
+    private static final int PROMPT_TOKENS = 64;
     private static final int PROMPTS = 2;
     private static final int STEPS = 3;
     private static final long SEED = 1;
     private static final double MEBI = 1 << 20;
     /** Ten ticks of the CPU clock. Shorter measurements are too imprecise. */
-    private static final double LEAST_PROCESSOR_SECONDS = 0.1;
+    private static final double MIN_CPU_SECONDS = 0.1;
 
     public RolloutBench {
-        if (answers < 2 || newTokens < 2 || PROMPT + newTokens > spec.maxPositions()) {
-            throw new BenchFailure("--completions " + answers + " --new-tokens " + newTokens
-                    + ": a group has at least 2 answers, and an answer 2 to " + (spec.maxPositions() - PROMPT)
+        if (completions < 2 || newTokens < 2 || PROMPT_TOKENS + newTokens > spec.maxPositions()) {
+            throw new BenchFailure("--completions " + completions + " --new-tokens " + newTokens
+                    + ": a group has at least 2 answers, and an answer 2 to " + (spec.maxPositions() - PROMPT_TOKENS)
                     + " tokens");
         }
     }
 
-    /** @param processor the CPU time in seconds, which is less sensitive to other load than wall time */
-    private record Sample(double seconds, double processor) {}
+    /** @param cpuSeconds the CPU time in seconds, which is less sensitive to other load than wall time */
+    private record Sample(double seconds, double cpuSeconds) {}
 
     public ObjectNode run(Path folder) throws IOException {
         Path model = UntrainedFolder.write(spec, folder);
-        List<String> rivals = new ArrayList<>(RIVALS);
-        rivals.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
+        List<String> availableBaselines = new ArrayList<>(BASELINES);
+        availableBaselines.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
         List<Sample> ours;
         Map<String, List<Sample>> theirs = new LinkedHashMap<>();
         try (LanguageModel loaded = LanguageModel.untrained(spec, SEED, null, ModelDevice.cpu(threads))) {
-            write(loaded);
+            measureGroup(loaded);
             PairedRuns<Sample> runs =
                     new PairedRuns<>(sample -> "generates %.1f tokens/s, %.1f ms of CPU time per token"
-                            .formatted(rate(sample), processorMs(sample)));
-            ours = runs.add("steel", () -> write(loaded));
-            for (String rival : rivals) {
-                theirs.put(rival, runs.add(rival, () -> {
+                            .formatted(rate(sample), cpuMsPerToken(sample)));
+            ours = runs.add("steel", () -> measureGroup(loaded));
+            for (String contender : availableBaselines) {
+                theirs.put(contender, runs.add(contender, () -> {
                     JsonNode seconds = baseline.generate(
-                                    rival, model, threads, PROMPT, newTokens, List.of(answers), folder)
-                            .path(Integer.toString(answers));
+                                    contender, model, threads, PROMPT_TOKENS, newTokens, List.of(completions), folder)
+                            .path(Integer.toString(completions));
                     return new Sample(
                             seconds.path("all").asDouble(),
                             seconds.path("processor").asDouble());
@@ -87,44 +87,44 @@ public record RolloutBench(
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "rollout").put("threads", threads).put("pairs", pairs);
         report.put("parameters", ParameterTable.of(spec).elements());
-        report.put("completions", answers).put("prompt_tokens", PROMPT).put("new_tokens", newTokens);
+        report.put("completions", completions).put("prompt_tokens", PROMPT_TOKENS).put("new_tokens", newTokens);
         put(report.putObject("steel"), ours);
         theirs.forEach((name, samples) -> {
-            ObjectNode rival = report.withObject("/baselines").putObject(name);
-            put(rival, samples);
-            Figures.put(rival, "processor_ratio", Median.ofRatios(samples, ours, Sample::processor));
+            ObjectNode contender = report.withObject("/baselines").putObject(name);
+            put(contender, samples);
+            Figures.put(contender, "processor_ratio", Median.ofRatios(samples, ours, Sample::cpuSeconds));
         });
         step(report.putObject("grpo_step"), folder);
         return report;
     }
 
-    private static double processorSeconds() {
+    private static double processCpuSeconds() {
         return ((com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
                         .getProcessCpuTime()
                 / 1e9;
     }
 
     /** Returns the mean time per group, over enough groups for the CPU clock's resolution. */
-    private Sample write(LanguageModel loaded) {
-        double before = processorSeconds();
+    private Sample measureGroup(LanguageModel loaded) {
+        double before = processCpuSeconds();
         long beganNs = System.nanoTime();
         int groups = 0;
-        double processor;
+        double cpuSeconds;
         do {
-            writeGroup(loaded);
+            generateGroup(loaded);
             groups++;
-            processor = processorSeconds() - before;
-        } while (processor < LEAST_PROCESSOR_SECONDS);
-        return new Sample((System.nanoTime() - beganNs) / 1e9 / groups, processor / groups);
+            cpuSeconds = processCpuSeconds() - before;
+        } while (cpuSeconds < MIN_CPU_SECONDS);
+        return new Sample((System.nanoTime() - beganNs) / 1e9 / groups, cpuSeconds / groups);
     }
 
-    private void writeGroup(LanguageModel loaded) {
-        int[] prompt = new int[PROMPT];
+    private void generateGroup(LanguageModel loaded) {
+        int[] prompt = new int[PROMPT_TOKENS];
         Arrays.setAll(prompt, i -> i);
-        try (SharedGenerator shared = loaded.share(new SharedGenerator.Limits(answers, answers, Long.MAX_VALUE, 0))) {
-            CountDownLatch ended = new CountDownLatch(answers);
-            for (int answer = 0; answer < answers; answer++) {
-                Sampling sampling = new Sampling(1, 0, 1, 1, answer);
+        try (SharedGenerator shared = loaded.share(new SharedGenerator.Limits(completions, completions, Long.MAX_VALUE, 0))) {
+            CountDownLatch ended = new CountDownLatch(completions);
+            for (int completion = 0; completion < completions; completion++) {
+                Sampling sampling = new Sampling(1, 0, 1, 1, completion);
                 Generator.Request request = new Generator.Request(newTokens, sampling, Set.of());
                 shared.begin(prompt, request, new TokenClock(new ArrayList<>(), ended), () -> false);
             }
@@ -156,28 +156,28 @@ public record RolloutBench(
                   optimizer: {lr: 1.0e-6}
                 checkpoint: {every_steps: 1000000, keep: 1}
                 """
-                        .formatted(answers, PROMPT, newTokens, STEPS, PROMPTS));
+                        .formatted(completions, PROMPT_TOKENS, newTokens, STEPS, PROMPTS));
         SteelTraining.Run run = training().run(recipe, folder);
         JsonNode plan = training().plan(recipe, folder);
-        double tokens = answers * PROMPTS * run.sumOfLater("completion_tokens");
-        node.put("seconds", Figures.round(run.sumOfLater("seconds") / (STEPS - 1)));
+        double tokens = completions * PROMPTS * run.sumAfterWarmUp("completion_tokens");
+        node.put("seconds", Figures.round(run.sumAfterWarmUp("seconds") / (STEPS - 1)));
         node.put("planned_seconds", Figures.round(plan.at("/pace/step_seconds").asDouble()));
-        node.put("written_tokens_per_second", Figures.round(tokens / run.sumOfLater("seconds")));
+        node.put("written_tokens_per_second", Figures.round(tokens / run.sumAfterWarmUp("seconds")));
         node.put("peak_mib", Math.round(run.process().largestPeak() / MEBI));
         node.put("planned_mib", Math.round(plan.at("/memory_per_worker/total").asLong() / MEBI));
     }
 
     private double rate(Sample sample) {
-        return answers * newTokens / sample.seconds;
+        return completions * newTokens / sample.seconds;
     }
 
-    private double processorMs(Sample sample) {
-        return 1e3 * sample.processor / (answers * newTokens);
+    private double cpuMsPerToken(Sample sample) {
+        return 1e3 * sample.cpuSeconds / (completions * newTokens);
     }
 
     private void put(ObjectNode node, List<Sample> samples) {
         Figures.put(node, "tokens_per_second", samples, this::rate);
-        Figures.put(node, "processor_ms_per_token", samples, this::processorMs);
+        Figures.put(node, "processor_ms_per_token", samples, this::cpuMsPerToken);
     }
 
     private SteelTraining training() {

@@ -23,41 +23,41 @@ import org.steelworks.core.spec.ModelSpec;
  */
 public record ServeBench(
         ModelSpec spec, int newTokens, int threads, TorchBaseline baseline, int pairs, Consumer<String> progress) {
-    private static final List<String> RIVALS = List.of("transformers", "llama.cpp");
-    private static final int MANY = 8;
-    private static final int PROMPT = 64;
-    private static final int QUESTION = 600;
+    private static final List<String> BASELINES = List.of("transformers", "llama.cpp");
+    private static final int CONCURRENT_CLIENTS = 8;
+    private static final int PROMPT_TOKENS = 64;
+    private static final int QUESTION_TOKENS = 600;
     private static final int QUESTIONS = 3;
     private static final int WARM_UP = 2;
 
     public ServeBench {
-        int longest = Math.max(QUESTION + 2, PROMPT + newTokens);
+        int longest = Math.max(QUESTION_TOKENS + 2, PROMPT_TOKENS + newTokens);
         if (newTokens < 2 || longest > spec.maxPositions()) {
-            throw new BenchFailure("--new-tokens " + newTokens + ": give 2 to " + (spec.maxPositions() - PROMPT));
+            throw new BenchFailure("--new-tokens " + newTokens + ": give 2 to " + (spec.maxPositions() - PROMPT_TOKENS));
         }
     }
 
     /**
      * The results of one round.
      *
-     * @param first the time to first token for a single client, in seconds
-     * @param one the measurement with one client
-     * @param many the measurement with eight clients
+     * @param firstTokenSeconds the time to first token for a single client, in seconds
+     * @param single the measurement with one client
+     * @param concurrent the measurement with eight clients
      */
-    private record Sample(double first, Answers one, Answers many) {}
+    private record Sample(double firstTokenSeconds, Answers single, Answers concurrent) {}
 
     /**
      * The measurement of a batch of concurrent completions.
      *
-     * @param processor the CPU time in seconds, which is less sensitive to other load than wall time
+     * @param cpuSeconds the CPU time in seconds, which is less sensitive to other load than wall time
      */
-    private record Answers(int tokens, double seconds, double processor) {
+    private record Answers(int tokens, double seconds, double cpuSeconds) {
         private double rate() {
             return tokens / seconds;
         }
 
-        private double processorMs() {
-            return 1e3 * processor / tokens;
+        private double cpuMsPerToken() {
+            return 1e3 * cpuSeconds / tokens;
         }
     }
 
@@ -67,43 +67,43 @@ public record ServeBench(
         List<Sample> ours;
         List<Double> laterLetters;
         Map<String, List<Sample>> theirs = new LinkedHashMap<>();
-        List<String> rivals = new ArrayList<>(RIVALS);
-        rivals.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
-        try (ServerProcess alone = ServerProcess.start(model, 1, threads, folder);
-                ServerProcess shared = ServerProcess.start(model, MANY, threads, folder)) {
-            ServeClient one = client(alone, 1);
-            ServeClient many = client(shared, 2);
+        List<String> availableBaselines = new ArrayList<>(BASELINES);
+        availableBaselines.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
+        try (ServerProcess singleSlotServer = ServerProcess.start(model, 1, threads, folder);
+                ServerProcess multiSlotServer = ServerProcess.start(model, CONCURRENT_CLIENTS, threads, folder)) {
+            ServeClient single = client(singleSlotServer, 1);
+            ServeClient concurrent = client(multiSlotServer, 2);
             // Warm up the JIT.
             for (int round = 0; round < WARM_UP; round++) {
-                one.write(1, PROMPT, newTokens);
-                many.write(MANY, PROMPT, newTokens);
+                single.timeCompletions(1, PROMPT_TOKENS, newTokens);
+                concurrent.timeCompletions(CONCURRENT_CLIENTS, PROMPT_TOKENS, newTokens);
             }
-            one.letters(QUESTION);
+            single.timeLetters(QUESTION_TOKENS);
             PairedRuns<Sample> runs = new PairedRuns<>(sample ->
                     "sends the first token after %.0f ms, generates %.1f tokens/s for one client and %.1f for eight"
-                            .formatted(1e3 * sample.first, sample.one.rate(), sample.many.rate()));
+                            .formatted(1e3 * sample.firstTokenSeconds, sample.single.rate(), sample.concurrent.rate()));
             ours = runs.add(
                     "steel",
-                    () -> new Sample(one.write(1, PROMPT, 1), answers(alone, one, 1), answers(shared, many, MANY)));
-            for (String rival : rivals) {
-                theirs.put(rival, runs.add(rival, () -> baselineSample(rival, model, folder)));
+                    () -> new Sample(single.timeCompletions(1, PROMPT_TOKENS, 1), timing(singleSlotServer, single, 1), timing(multiSlotServer, concurrent, CONCURRENT_CLIENTS)));
+            for (String contender : availableBaselines) {
+                theirs.put(contender, runs.add(contender, () -> baselineSample(contender, model, folder)));
             }
             laterLetters =
-                    runs.add("steel", () -> laterLetter(one), "scores a cached prompt in %.2f of the time"::formatted);
+                    runs.add("steel", () -> laterLetter(single), "scores a cached prompt in %.2f of the time"::formatted);
             runs.run(pairs, progress);
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "serve").put("threads", threads).put("pairs", pairs);
         report.put("parameters", ParameterTable.of(spec).elements());
-        report.put("prompt_tokens", PROMPT).put("new_tokens", newTokens);
+        report.put("prompt_tokens", PROMPT_TOKENS).put("new_tokens", newTokens);
         ObjectNode steel = report.putObject("steel");
         put(steel, ours);
         Figures.put(steel, "later_letter_share", Median.of(laterLetters));
         theirs.forEach((name, samples) -> {
-            ObjectNode rival = report.withObject("/baselines").putObject(name);
-            put(rival, samples);
-            ratios(rival.withObject("/one_client"), ours, samples, Sample::one);
-            ratios(rival.withObject("/eight_clients"), ours, samples, Sample::many);
+            ObjectNode contender = report.withObject("/baselines").putObject(name);
+            put(contender, samples);
+            ratios(contender.withObject("/one_client"), ours, samples, Sample::single);
+            ratios(contender.withObject("/eight_clients"), ours, samples, Sample::concurrent);
         });
         return report;
     }
@@ -112,17 +112,17 @@ public record ServeBench(
         return new ServeClient(server.url(), spec.vocabSize(), UntrainedFolder.END_TOKENS, seed);
     }
 
-    private Answers answers(ServerProcess server, ServeClient client, int texts) {
-        double before = server.processorSeconds();
-        double seconds = client.write(texts, PROMPT, newTokens);
-        return new Answers(texts * newTokens, seconds, server.processorSeconds() - before);
+    private Answers timing(ServerProcess server, ServeClient client, int sequences) {
+        double before = server.cpuSeconds();
+        double seconds = client.timeCompletions(sequences, PROMPT_TOKENS, newTokens);
+        return new Answers(sequences * newTokens, seconds, server.cpuSeconds() - before);
     }
 
     /** Measures prefix caching: the mean time to score a question's later answer letters, relative to the first. */
     private static double laterLetter(ServeClient client) {
         List<Double> shares = new ArrayList<>();
         for (int question = 0; question < QUESTIONS; question++) {
-            List<Double> seconds = client.letters(QUESTION);
+            List<Double> seconds = client.timeLetters(QUESTION_TOKENS);
             double later = seconds.subList(1, seconds.size()).stream()
                     .mapToDouble(Double::doubleValue)
                     .average()
@@ -133,36 +133,36 @@ public record ServeBench(
     }
 
     private Sample baselineSample(String program, Path model, Path folder) throws IOException {
-        JsonNode seconds = baseline.generate(program, model, threads, PROMPT, newTokens, List.of(1, MANY), folder);
-        return new Sample(seconds.at("/1/first").asDouble(), answers(seconds, 1), answers(seconds, MANY));
+        JsonNode seconds = baseline.generate(program, model, threads, PROMPT_TOKENS, newTokens, List.of(1, CONCURRENT_CLIENTS), folder);
+        return new Sample(seconds.at("/1/first").asDouble(), timing(seconds, 1), timing(seconds, CONCURRENT_CLIENTS));
     }
 
-    private Answers answers(JsonNode seconds, int texts) {
-        JsonNode measured = seconds.path(Integer.toString(texts));
+    private Answers timing(JsonNode seconds, int sequences) {
+        JsonNode measured = seconds.path(Integer.toString(sequences));
         return new Answers(
-                texts * newTokens,
+                sequences * newTokens,
                 measured.path("all").asDouble(),
                 measured.path("processor").asDouble());
     }
 
     private static void put(ObjectNode node, List<Sample> samples) {
-        Figures.put(node, "first_token_ms", samples, sample -> 1e3 * sample.first);
-        put(node, "one_client", samples.stream().map(Sample::one).toList());
-        put(node, "eight_clients", samples.stream().map(Sample::many).toList());
+        Figures.put(node, "first_token_ms", samples, sample -> 1e3 * sample.firstTokenSeconds);
+        put(node, "one_client", samples.stream().map(Sample::single).toList());
+        put(node, "eight_clients", samples.stream().map(Sample::concurrent).toList());
     }
 
     /** Writes the rate and CPU-time ratios. In both, a value above 1 favours Steelworks. */
     private static void ratios(
-            ObjectNode node, List<Sample> ours, List<Sample> theirs, Function<Sample, Answers> whose) {
-        Figures.put(node, "ratio", Median.ofRatios(ours, theirs, sample -> whose.apply(sample)
+            ObjectNode node, List<Sample> ours, List<Sample> theirs, Function<Sample, Answers> selector) {
+        Figures.put(node, "ratio", Median.ofRatios(ours, theirs, sample -> selector.apply(sample)
                 .rate()));
-        Figures.put(node, "processor_ratio", Median.ofRatios(theirs, ours, sample -> whose.apply(sample)
-                .processorMs()));
+        Figures.put(node, "processor_ratio", Median.ofRatios(theirs, ours, sample -> selector.apply(sample)
+                .cpuMsPerToken()));
     }
 
-    private static void put(ObjectNode node, String who, List<Answers> answers) {
-        ObjectNode of = node.putObject(who);
-        Figures.put(of, "tokens_per_second", answers, Answers::rate);
-        Figures.put(of, "processor_ms_per_token", answers, Answers::processorMs);
+    private static void put(ObjectNode node, String name, List<Answers> timings) {
+        ObjectNode section = node.putObject(name);
+        Figures.put(section, "tokens_per_second", timings, Answers::rate);
+        Figures.put(section, "processor_ms_per_token", timings, Answers::cpuMsPerToken);
     }
 }

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 /** Sends benchmark requests to a server. Prompts are random, so only those of the same question share a prefix. */
 final class ServeClient {
     private static final int LETTERS = 4;
-    private static final int NEVER = -100;
+    private static final int SUPPRESS_BIAS = -100;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final URI completions;
@@ -37,22 +37,22 @@ final class ServeClient {
         this.random = new SplittableRandom(seed);
     }
 
-    /** Sends {@code texts} concurrent completion requests and returns the seconds until all have finished. */
-    double write(int texts, int promptTokens, int newTokens) {
-        List<ObjectNode> orders = new ArrayList<>();
-        for (int text = 0; text < texts; text++) {
-            ObjectNode order = order(prompt(promptTokens), newTokens);
-            ObjectNode bias = order.putObject("logit_bias");
-            endTokens.forEach(token -> bias.put(Integer.toString(token), NEVER));
-            orders.add(order);
+    /** Sends {@code sequences} concurrent completion requests and returns the seconds until all have finished. */
+    double timeCompletions(int sequences, int promptTokens, int newTokens) {
+        List<ObjectNode> payloads = new ArrayList<>();
+        for (int sequence = 0; sequence < sequences; sequence++) {
+            ObjectNode payload = payload(prompt(promptTokens), newTokens);
+            ObjectNode bias = payload.putObject("logit_bias");
+            endTokens.forEach(token -> bias.put(Integer.toString(token), SUPPRESS_BIAS));
+            payloads.add(payload);
         }
         long startNs = System.nanoTime();
-        List<CompletableFuture<JsonNode>> answers =
-                orders.stream().map(this::send).toList();
-        for (CompletableFuture<JsonNode> answer : answers) {
-            int written = join(answer).at("/usage/completion_tokens").asInt();
-            if (written != newTokens) {
-                throw new BenchFailure("the server generated " + written + " tokens where " + newTokens
+        List<CompletableFuture<JsonNode>> responses =
+                payloads.stream().map(this::send).toList();
+        for (CompletableFuture<JsonNode> response : responses) {
+            int generated = join(response).at("/usage/completion_tokens").asInt();
+            if (generated != newTokens) {
+                throw new BenchFailure("the server generated " + generated + " tokens where " + newTokens
                         + " were asked for: its speed cannot be measured; please report it");
             }
         }
@@ -60,15 +60,15 @@ final class ServeClient {
     }
 
     /** Scores a question's answer letters one by one, as lm-eval does with a server. Returns the seconds for each. */
-    List<Double> letters(int promptTokens) {
+    List<Double> timeLetters(int promptTokens) {
         int[] question = prompt(promptTokens);
         return IntStream.range(0, LETTERS)
                 .mapToObj(letter -> {
-                    int[] asked = Arrays.copyOf(question, promptTokens + 1);
-                    asked[promptTokens] = letter;
-                    ObjectNode order = order(asked, 1).put("echo", true).put("logprobs", 1);
+                    int[] tokens = Arrays.copyOf(question, promptTokens + 1);
+                    tokens[promptTokens] = letter;
+                    ObjectNode payload = payload(tokens, 1).put("echo", true).put("logprobs", 1);
                     long startNs = System.nanoTime();
-                    join(send(order));
+                    join(send(payload));
                     return (System.nanoTime() - startNs) / 1e9;
                 })
                 .toList();
@@ -78,17 +78,17 @@ final class ServeClient {
         return random.ints(tokens, 0, vocabulary).toArray();
     }
 
-    private static ObjectNode order(int[] prompt, int newTokens) {
-        ObjectNode order = JsonNodeFactory.instance.objectNode();
-        order.put("max_tokens", newTokens).put("temperature", 0);
-        Arrays.stream(prompt).forEach(order.putArray("prompt")::add);
-        return order;
+    private static ObjectNode payload(int[] prompt, int newTokens) {
+        ObjectNode payload = JsonNodeFactory.instance.objectNode();
+        payload.put("max_tokens", newTokens).put("temperature", 0);
+        Arrays.stream(prompt).forEach(payload.putArray("prompt")::add);
+        return payload;
     }
 
-    private CompletableFuture<JsonNode> send(ObjectNode order) {
+    private CompletableFuture<JsonNode> send(ObjectNode payload) {
         HttpRequest request = HttpRequest.newBuilder(completions)
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(order.toString()))
+                .POST(HttpRequest.BodyPublishers.ofString(payload.toString()))
                 .build();
         return http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).thenApply(ServeClient::body);
     }
@@ -104,12 +104,12 @@ final class ServeClient {
         }
     }
 
-    private static JsonNode join(CompletableFuture<JsonNode> answer) {
+    private static JsonNode join(CompletableFuture<JsonNode> response) {
         try {
-            return answer.join();
+            return response.join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof BenchFailure known
-                    ? known
+            throw e.getCause() instanceof BenchFailure failure
+                    ? failure
                     : new BenchFailure("the server does not answer: " + e.getCause(), e);
         }
     }

@@ -52,8 +52,8 @@ final class ServerProcess implements AutoCloseable {
         return new ServerProcess(ChildProcess.start(builder), log);
     }
 
-    private static String address(BufferedReader said, Path log) throws IOException {
-        for (String line = said.readLine(); line != null; line = said.readLine()) {
+    private static String address(BufferedReader stdout, Path log) throws IOException {
+        for (String line = stdout.readLine(); line != null; line = stdout.readLine()) {
             if (line.startsWith(ADDRESS)) {
                 return line.substring(ADDRESS.length()).strip();
             }
@@ -72,7 +72,7 @@ final class ServerProcess implements AutoCloseable {
     }
 
     /** Returns the server's CPU time so far. */
-    double processorSeconds() {
+    double cpuSeconds() {
         return process.handle().info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;
     }
 

@@ -32,7 +32,7 @@ record SteelTraining(Path steel, int workers, int threads) {
         }
 
         /** Sums a metric over all steps but the first, which includes allocation time. */
-        double sumOfLater(String field) {
+        double sumAfterWarmUp(String field) {
             return steps.stream()
                     .skip(1)
                     .mapToDouble(step -> step.path(field).asDouble())

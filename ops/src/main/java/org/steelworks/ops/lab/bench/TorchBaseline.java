@@ -48,7 +48,7 @@ public record TorchBaseline(String python, Path script) {
     }
 
     /** Runs the training case with the given baseline variant. */
-    JsonNode train(TrainBench bench, Baseline rival, Path folder) throws IOException {
+    JsonNode train(TrainBench bench, Baseline variant, Path folder) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", bench.precision()));
         arguments.addAll(bench.model().arguments());
         arguments.addAll(List.of(
@@ -56,8 +56,8 @@ public record TorchBaseline(String python, Path script) {
                 "--threads", Integer.toString(bench.threads()),
                 "--steps", Integer.toString(bench.steps())));
         arguments.addAll(device(bench.device()));
-        arguments.addAll(rival.arguments());
-        return run(arguments, rival.environment(), folder);
+        arguments.addAll(variant.arguments());
+        return run(arguments, variant.environment(), folder);
     }
 
     /** Returns the device option. It is omitted for the CPU, so that CPU-only scripts need not support it. */
@@ -66,7 +66,7 @@ public record TorchBaseline(String python, Path script) {
     }
 
     /** Returns the named script in this script's folder, if it exists. */
-    Optional<TorchBaseline> beside(String name) {
+    Optional<TorchBaseline> sibling(String name) {
         Path other = script.resolveSibling(name);
         return Files.isReadable(other) ? Optional.of(new TorchBaseline(python, other)) : Optional.empty();
     }
@@ -86,7 +86,7 @@ public record TorchBaseline(String python, Path script) {
      * tokens, keyed by batch size.
      */
     JsonNode generate(
-            String program, Path model, int threads, int promptTokens, int newTokens, List<Integer> texts, Path folder)
+            String program, Path model, int threads, int promptTokens, int newTokens, List<Integer> batchSizes, Path folder)
             throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", program, "--model", model.toString()));
         arguments.addAll(List.of(
@@ -97,7 +97,7 @@ public record TorchBaseline(String python, Path script) {
                 "--new-tokens",
                 Integer.toString(newTokens),
                 "--texts"));
-        texts.forEach(number -> arguments.add(Integer.toString(number)));
+        batchSizes.forEach(number -> arguments.add(Integer.toString(number)));
         if (program.equals("llama.cpp")) {
             arguments.addAll(List.of("--gguf", UntrainedFolder.gguf(model).toString()));
         }

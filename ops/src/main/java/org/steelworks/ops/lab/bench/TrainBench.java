@@ -89,10 +89,10 @@ public record TrainBench(
                         model.accumulate() / workers,
                         precision,
                         device,
-                        ignored());
+                        ignoreIndex());
     }
 
-    private int ignored() {
+    private int ignoreIndex() {
         return model.vocabulary() - 1;
     }
 
@@ -104,7 +104,7 @@ public record TrainBench(
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             Disk.write(channel, new ShardHeader(type, elements).encode());
             for (long i = 0; i < elements; i++) {
-                type.put(buffer, random.nextInt(ignored()));
+                type.put(buffer, random.nextInt(ignoreIndex()));
                 if (buffer.remaining() < type.bytes() || i + 1 == elements) {
                     Disk.write(channel, buffer.flip());
                     buffer.clear();
@@ -131,7 +131,7 @@ public record TrainBench(
         return new Sample(
                 Median.of(rates).value(),
                 run.process().largestPeak(),
-                run.process().allPeaks(),
+                run.process().sumOfPeaks(),
                 losses);
     }
 }

@@ -22,7 +22,7 @@ public final class TrainComparison {
 
     private final TrainBench bench;
     private final TorchBaseline baseline;
-    private final List<Baseline> rivals;
+    private final List<Baseline> variants;
     private final int pairs;
     private final Consumer<String> progress;
     private List<TrainBench.Sample> ours = List.of();
@@ -31,10 +31,10 @@ public final class TrainComparison {
 
     /** @param baseline null for none */
     public TrainComparison(
-            TrainBench bench, TorchBaseline baseline, List<Baseline> rivals, int pairs, Consumer<String> progress) {
+            TrainBench bench, TorchBaseline baseline, List<Baseline> variants, int pairs, Consumer<String> progress) {
         this.bench = bench;
         this.baseline = baseline;
-        this.rivals = baseline == null ? List.of() : rivals;
+        this.variants = baseline == null ? List.of() : variants;
         this.pairs = pairs;
         this.progress = progress;
     }
@@ -45,18 +45,18 @@ public final class TrainComparison {
         PairedRuns<JsonNode> runs = new PairedRuns<>(
                 result -> Math.round(result.path("tokens_per_second").asDouble()) + " tokens/s");
         ours = runs.add("steel", () -> bench.run(folder), sample -> Math.round(sample.tokensPerSecond()) + " tokens/s");
-        for (Baseline rival : rivals) {
-            theirs.put(rival, runs.add(rival.key(), () -> baseline.train(bench, rival, folder)));
+        for (Baseline variant : variants) {
+            theirs.put(variant, runs.add(variant.key(), () -> baseline.train(bench, variant, folder)));
         }
         if (baseline != null) {
-            gemm = runs.add("matrix products", () -> largestProduct(folder), rate -> Math.round(rate) + " GFLOP/s");
+            gemm = runs.add("matrix products", () -> peakGemmGflops(folder), rate -> Math.round(rate) + " GFLOP/s");
         }
         runs.run(pairs, progress);
         return report();
     }
 
     /** Returns the script's best GEMM rate at the benchmark's precision, in GFLOP/s. */
-    private double largestProduct(Path folder) throws IOException {
+    private double peakGemmGflops(Path folder) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", "gemm"));
         arguments.addAll(bench.model().arguments());
         int threads = bench.workers() * bench.threads();
@@ -99,12 +99,12 @@ public final class TrainComparison {
             report.put("gemm_gflops", Figures.round(roofline));
             steel.put("share_of_gemm", Figures.round(flops * speed.value() / 1e9 / roofline));
         }
-        theirs.forEach((rival, measured) -> report.withObject("/baselines")
-                .set(rival.key(), ofRival(measured, steel.path("peak_mib").asDouble())));
+        theirs.forEach((variant, measured) -> report.withObject("/baselines")
+                .set(variant.key(), baselineReport(measured, steel.path("peak_mib").asDouble())));
         return report;
     }
 
-    private ObjectNode ofRival(List<JsonNode> measured, double ourPeak) {
+    private ObjectNode baselineReport(List<JsonNode> measured, double ourPeak) {
         ObjectNode node = JsonNodeFactory.instance.objectNode();
         List<Double> rates = new ArrayList<>();
         List<Double> ratios = new ArrayList<>();
@@ -126,7 +126,7 @@ public final class TrainComparison {
         return ours.stream().map(TrainBench.Sample::tokensPerSecond).toList();
     }
 
-    private double largest(java.util.function.ToLongFunction<TrainBench.Sample> of) {
-        return Math.round(ours.stream().mapToLong(of).max().orElse(0) / MEBI);
+    private double largest(java.util.function.ToLongFunction<TrainBench.Sample> figure) {
+        return Math.round(ours.stream().mapToLong(figure).max().orElse(0) / MEBI);
     }
 }

@@ -27,13 +27,13 @@ public record TuningBench(
         TorchBaseline baseline,
         int pairs,
         Consumer<String> progress) {
-    private static final String RIVAL = "transformers";
-    private static final int ROW = 512;
+    private static final String BASELINE_NAME = "transformers";
+    private static final int ROW_TOKENS = 512;
     private static final int MICRO_BATCH = 4;
     /** Examples of a step, whether or not they share rows. */
     private static final int EXAMPLES = 32;
     /** Examples that a row holds on average. */
-    private static final int SHARING = 4;
+    private static final int EXAMPLES_PER_ROW = 4;
 
     private static final long SEED = 1;
     private static final double MEBI = 1 << 20;
@@ -55,36 +55,36 @@ public record TuningBench(
     public ObjectNode run(Path folder) throws IOException {
         UntrainedFolder.write(spec, folder);
         writeExamples(folder);
-        Path apart = recipe(folder, "apart", EXAMPLES / SHARING);
-        Path alone = recipe(folder, "none", EXAMPLES);
-        boolean beside = baseline != null && baseline.programs(folder).contains(RIVAL);
-        if (beside) {
-            Files.writeString(folder.resolve("rows.jsonl"), training().rows(alone, folder));
+        Path packedRecipe = recipe(folder, "apart", EXAMPLES / EXAMPLES_PER_ROW);
+        Path unpackedRecipe = recipe(folder, "none", EXAMPLES);
+        boolean hasBaseline = baseline != null && baseline.programs(folder).contains(BASELINE_NAME);
+        if (hasBaseline) {
+            Files.writeString(folder.resolve("rows.jsonl"), training().rows(unpackedRecipe, folder));
         }
         double[] firstLoss = new double[1];
         PairedRuns<Sample> runs = new PairedRuns<>(sample -> "trains on %.1f tokens/s".formatted(sample.rate));
-        List<Sample> single = runs.add("steel", () -> {
-            SteelTraining.Run run = training().run(alone, folder);
+        List<Sample> unpacked = runs.add("steel", () -> {
+            SteelTraining.Run run = training().run(unpackedRecipe, folder);
             firstLoss[0] = run.firstLoss();
             return sample(run);
         });
         List<Sample> packed =
-                runs.add("steel with packing: apart", () -> sample(training().run(apart, folder)));
-        List<Sample> theirs = runs.addIf(beside, RIVAL, () -> baselineSample(folder, firstLoss[0]));
+                runs.add("steel with packing: apart", () -> sample(training().run(packedRecipe, folder)));
+        List<Sample> theirs = runs.addIf(hasBaseline, BASELINE_NAME, () -> baselineSample(folder, firstLoss[0]));
         runs.run(pairs, progress);
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "sft").put("threads", threads).put("pairs", pairs);
         report.put("parameters", ParameterTable.of(spec).elements());
-        report.put("row", ROW).put("examples_per_step", EXAMPLES);
-        put(report.putObject("steel"), single);
+        report.put("row", ROW_TOKENS).put("examples_per_step", EXAMPLES);
+        put(report.putObject("steel"), unpacked);
         put(report.putObject("steel_apart"), packed);
-        Figures.put(report.withObject("/steel_apart"), "gain", Median.ofRatios(packed, single, Sample::rate));
-        plan(report.withObject("/steel"), alone, folder);
-        plan(report.withObject("/steel_apart"), apart, folder);
-        if (beside) {
-            ObjectNode rival = report.withObject("/baselines").putObject(RIVAL);
-            put(rival, theirs);
-            Figures.put(rival, "ratio", Median.ofRatios(single, theirs, Sample::rate));
+        Figures.put(report.withObject("/steel_apart"), "gain", Median.ofRatios(packed, unpacked, Sample::rate));
+        plan(report.withObject("/steel"), unpackedRecipe, folder);
+        plan(report.withObject("/steel_apart"), packedRecipe, folder);
+        if (hasBaseline) {
+            ObjectNode baselineNode = report.withObject("/baselines").putObject(BASELINE_NAME);
+            put(baselineNode, theirs);
+            Figures.put(baselineNode, "ratio", Median.ofRatios(unpacked, theirs, Sample::rate));
         }
         return report;
     }
@@ -105,7 +105,7 @@ public record TuningBench(
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < EXAMPLES * (steps + 1); i++) {
             lines.append("{\"instruction\": \"").append(i).append("\", \"output\": \"");
-            random.ints(random.nextInt(ROW / 16, ROW * 7 / 16), 0, 10).forEach(lines::append);
+            random.ints(random.nextInt(ROW_TOKENS / 16, ROW_TOKENS * 7 / 16), 0, 10).forEach(lines::append);
             lines.append("\"}\n");
         }
         Files.writeString(folder.resolve("examples.jsonl"), lines);
@@ -128,12 +128,12 @@ public record TuningBench(
                   schedule: {name: constant, warmup_steps: 0}
                 checkpoint: {every_steps: 1000000, keep: 1}
                 """
-                        .formatted(ROW, packing, steps + 1, rows, MICRO_BATCH));
+                        .formatted(ROW_TOKENS, packing, steps + 1, rows, MICRO_BATCH));
     }
 
     private static Sample sample(SteelTraining.Run run) {
         return new Sample(
-                run.sumOfLater("learnt_tokens") / run.sumOfLater("seconds"),
+                run.sumAfterWarmUp("learnt_tokens") / run.sumAfterWarmUp("seconds"),
                 Math.round(run.process().largestPeak() / MEBI));
     }
 

@@ -26,13 +26,13 @@ final class UntrainedFolder {
 
     /** Writes {@code folder/model} with the quickstart's tokenizer. */
     static Path write(ModelSpec spec, Path folder) throws IOException {
-        Path words = Files.createDirectories(folder.resolve("tokenizer"));
+        Path tokenizer = Files.createDirectories(folder.resolve("tokenizer"));
         for (String file : List.of("tokenizer.json", "tokenizer_config.json")) {
-            Files.write(words.resolve(file), Resources.bytes(UntrainedFolder.class, "/quickstart/tokenizer/" + file));
+            Files.write(tokenizer.resolve(file), Resources.bytes(UntrainedFolder.class, "/quickstart/tokenizer/" + file));
         }
         ModelCard card = new ModelCard("A model to measure with", List.of("no text at all"), List.of());
         ModelExport.Settings settings =
-                new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, words, card);
+                new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card);
         return new ModelExport(settings)
                 .export(
                         spec,

@@ -17,11 +17,11 @@ import org.steelworks.ops.node.process.Signals;
  * Injects planned faults into a lab cluster during training and measures the recovery time of each. Not thread-safe.
  */
 public final class Campaign {
-    private static final long LOOK_MS = 20;
+    private static final long POLL_MS = 20;
     /** How long a fault that cannot be injected on time is retried. */
-    private static final double TURN_SECONDS = 60;
+    private static final double RETRY_SECONDS = 60;
     /** The last steps that a lost worker took part in reach the metrics file within this time. */
-    private static final double UNTOUCHED_SECONDS = 5;
+    private static final double METRICS_LAG_SECONDS = 5;
 
     /**
      * Covers a full checkpoint interval after the cold steps, so that the reference step time includes the usual share
@@ -61,13 +61,13 @@ public final class Campaign {
     private final long beganNs = System.nanoTime();
     private final PriorityQueue<Undo> undos = new PriorityQueue<>(Comparator.comparingDouble(Undo::atSeconds));
     /** The machines with an active fault. */
-    private final TreeSet<Integer> troubled = new TreeSet<>();
+    private final TreeSet<Integer> faultedMachines = new TreeSet<>();
 
     /** Machines that are gone or cut off, and those that are starting. */
-    private final TreeSet<Integer> away = new TreeSet<>();
+    private final TreeSet<Integer> downMachines = new TreeSet<>();
 
     private final List<Waiting> waiting = new ArrayList<>();
-    private final List<Open> open = new ArrayList<>();
+    private final List<Open> recovering = new ArrayList<>();
     private final List<Observed> observed = new ArrayList<>();
 
     /** Creates a campaign for a cluster with one control node. */
@@ -91,41 +91,41 @@ public final class Campaign {
 
     /**
      * Injects each fault at its planned time or as soon as possible afterwards, and undoes it later. Then waits up to
-     * {@code patienceSeconds} for the run to recover from all of them.
+     * {@code timeoutSeconds} for the run to recover from all of them.
      */
-    public List<Observed> run(List<Fault> plan, double patienceSeconds) throws IOException, InterruptedException {
+    public List<Observed> run(List<Fault> plan, double timeoutSeconds) throws IOException, InterruptedException {
         double from = now();
         for (Fault fault : plan) {
             watch(from + fault.atSeconds());
-            waiting.add(new Waiting(fault, now() + TURN_SECONDS));
+            waiting.add(new Waiting(fault, now() + RETRY_SECONDS));
         }
         while (!undos.isEmpty() || !waiting.isEmpty()) {
-            watch(now() + LOOK_MS / 1e3);
+            watch(now() + POLL_MS / 1e3);
         }
         double last = now();
-        while (!open.isEmpty() && now() < last + patienceSeconds) {
-            watch(now() + LOOK_MS / 1e3);
+        while (!recovering.isEmpty() && now() < last + timeoutSeconds) {
+            watch(now() + POLL_MS / 1e3);
         }
-        open.forEach(one -> observed.add(one.begun));
+        recovering.forEach(entry -> observed.add(entry.begun));
         observed.sort(Comparator.comparingDouble(Observed::beganSeconds));
-        List<Observed> ofPlan = List.copyOf(observed);
-        open.clear();
+        List<Observed> results = List.copyOf(observed);
+        recovering.clear();
         observed.clear();
-        return ofPlan;
+        return results;
     }
 
     /**
      * Trains without faults on 1 to {@code workers} workers in turn, to give {@link TimeBudget} its reference step
      * times. Call before injecting faults.
      *
-     * @throws IOException if any worker count takes longer than {@code patienceSeconds}
+     * @throws IOException if any worker count takes longer than {@code timeoutSeconds}
      */
-    public void calibrate(int workers, double patienceSeconds) throws IOException, InterruptedException {
+    public void calibrate(int workers, double timeoutSeconds) throws IOException, InterruptedException {
         for (int count = 1; count <= workers; count++) {
-            double end = now() + patienceSeconds;
+            double end = now() + timeoutSeconds;
             long from = steps.last();
-            boolean told = false;
-            while (!told || steps.steadyAfter(from, count) < CALIBRATION_STEPS) {
+            boolean scaled = false;
+            while (!scaled || steps.steadyAfter(from, count) < CALIBRATION_STEPS) {
                 if (now() > end) {
                     throw new IOException(String.format(
                             Locale.ROOT,
@@ -133,9 +133,9 @@ public final class Campaign {
                                     + " %.0f s: see the logs in the lab's folder",
                             CALIBRATION_STEPS,
                             count,
-                            patienceSeconds));
+                            timeoutSeconds));
                 }
-                told = told || scale.to(count);
+                scaled = scaled || scale.to(count);
                 watch(now());
             }
         }
@@ -147,34 +147,34 @@ public final class Campaign {
             while (!undos.isEmpty() && undos.peek().atSeconds() <= now()) {
                 Undo undo = undos.remove();
                 undo.act().run();
-                troubled.remove(undo.machine());
+                faultedMachines.remove(undo.machine());
             }
-            for (int machine : List.copyOf(away)) {
-                if (troubled.contains(machine)) {
+            for (int machine : List.copyOf(downMachines)) {
+                if (faultedMachines.contains(machine)) {
                     continue;
                 }
                 if (!lab.workers(machine).isEmpty()) {
-                    away.remove(machine);
+                    downMachines.remove(machine);
                 } else if (database != null && lab.hasEnded(machine)) {
                     // A node exits if the database is down at start-up. Restart it as a service manager would.
                     lab.start(machine);
                 }
             }
-            steps.look(now());
-            notice();
-            for (Waiting one : List.copyOf(waiting)) {
-                if (begin(one.planned(), now() > one.untilSeconds())) {
-                    waiting.remove(one);
+            steps.poll(now());
+            collectRecoveries();
+            for (Waiting entry : List.copyOf(waiting)) {
+                if (tryInject(entry.planned(), now() > entry.untilSeconds())) {
+                    waiting.remove(entry);
                 }
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MS);
         } while (now() < seconds);
     }
 
-    private void notice() {
-        open.removeIf(one -> {
-            Observed begun = one.begun;
-            double after = nextStep(one) - begun.beganSeconds();
+    private void collectRecoveries() {
+        recovering.removeIf(entry -> {
+            Observed begun = entry.begun;
+            double after = nextStep(entry) - begun.beganSeconds();
             if (Double.isNaN(after)) {
                 return false;
             }
@@ -186,31 +186,31 @@ public final class Campaign {
     }
 
     /** Returns the time at which training resumed after a fault, or NaN if it has not yet. */
-    private double nextStep(Open one) {
-        if (one.generation < 0) {
-            return steps.last() > one.begun.step() ? now() : Double.NaN;
+    private double nextStep(Open entry) {
+        if (entry.generation < 0) {
+            return steps.last() > entry.begun.step() ? now() : Double.NaN;
         }
-        double began = one.begun.beganSeconds();
-        if (steps.newestOf(one.generation) > began + UNTOUCHED_SECONDS) {
+        double began = entry.begun.beganSeconds();
+        if (steps.newestOf(entry.generation) > began + METRICS_LAG_SECONDS) {
             // Steps wait for all members, so the lost worker was not a member.
             return steps.firstAfter(began);
         }
-        return steps.generation() > one.generation ? now() : Double.NaN;
+        return steps.generation() > entry.generation ? now() : Double.NaN;
     }
 
-    static String line(Observed one) {
+    static String line(Observed entry) {
         String where =
-                one.fault().machine() == 0 ? "" : " of machine " + one.fault().machine();
+                entry.fault().machine() == 0 ? "" : " of machine " + entry.fault().machine();
         return String.format(
                 Locale.ROOT,
                 "%6.1f s  step %d  %s%s: %s",
-                one.beganSeconds(),
-                one.step(),
-                one.fault().kind().key(),
-                one.fault().workers() > 0 ? " to " + one.fault().workers() : where,
-                one.note().isEmpty()
-                        ? String.format(Locale.ROOT, "next step after %.2f s", one.recoverySeconds())
-                        : one.note());
+                entry.beganSeconds(),
+                entry.step(),
+                entry.fault().kind().key(),
+                entry.fault().workers() > 0 ? " to " + entry.fault().workers() : where,
+                entry.note().isEmpty()
+                        ? String.format(Locale.ROOT, "next step after %.2f s", entry.recoverySeconds())
+                        : entry.note());
     }
 
     /**
@@ -218,27 +218,27 @@ public final class Campaign {
      *
      * @return whether it was injected or permanently skipped
      */
-    private boolean begin(Fault planned, boolean late) throws IOException {
-        Fault fault = planned.kind() == FaultKind.KILL_CONTROL ? planned.at(lab.leader()) : planned;
-        steps.look(now());
+    private boolean tryInject(Fault planned, boolean late) throws IOException {
+        Fault fault = planned.kind() == FaultKind.KILL_CONTROL ? planned.onMachine(lab.leader()) : planned;
+        steps.poll(now());
         Observed begun = new Observed(fault, now(), steps.last(), Double.NaN, "");
-        String refusal = refusal(fault);
-        if (refusal.isEmpty()) {
-            refusal = act(fault);
+        String skipReason = skipReason(fault);
+        if (skipReason.isEmpty()) {
+            skipReason = act(fault);
         }
-        if (!refusal.isEmpty()) {
+        if (!skipReason.isEmpty()) {
             if (late) {
-                Observed none = new Observed(fault, begun.beganSeconds(), begun.step(), Double.NaN, refusal);
-                observed.add(none);
-                progress.accept(line(none));
+                Observed skipped = new Observed(fault, begun.beganSeconds(), begun.step(), Double.NaN, skipReason);
+                observed.add(skipped);
+                progress.accept(line(skipped));
             }
             return late;
         }
         if (fault.lastsSeconds() > 0) {
-            troubled.add(fault.machine());
+            faultedMachines.add(fault.machine());
         }
         // A slow machine remains a member.
-        open.add(new Open(begun, changesNobody(fault.kind()) ? -1 : steps.generation()));
+        recovering.add(new Open(begun, keepsMembership(fault.kind()) ? -1 : steps.generation()));
         return true;
     }
 
@@ -246,7 +246,7 @@ public final class Campaign {
         return kind == FaultKind.KILL_MACHINE || kind == FaultKind.KILL_CONTROL || kind == FaultKind.CUT_MACHINE;
     }
 
-    private static boolean changesNobody(FaultKind kind) {
+    private static boolean keepsMembership(FaultKind kind) {
         return kind == FaultKind.SLOW_MACHINE || kind == FaultKind.STOP_DATABASE;
     }
 
@@ -254,16 +254,16 @@ public final class Campaign {
      * Returns why a fault cannot be injected now, or an empty string. A machine has at most one fault at a time, and a
      * majority of shared control nodes must stay up.
      */
-    private String refusal(Fault fault) {
-        if (fault.kind() != FaultKind.SCALE && troubled.contains(fault.machine())) {
+    private String skipReason(Fault fault) {
+        if (fault.kind() != FaultKind.SCALE && faultedMachines.contains(fault.machine())) {
             return fault.machine() == 0
                     ? "skipped: the database is already down"
                     : "skipped: the machine already has a fault";
         }
         // control nodes have the lowest numbers; any number of worker machines may be away
-        boolean controlAway = !away.isEmpty() && lab.isControl(away.first());
+        boolean controlAway = !downMachines.isEmpty() && lab.isControl(downMachines.first());
         return database != null && takesMachine(fault.kind()) && controlAway && lab.isControl(fault.machine())
-                ? "skipped: machine " + away.first() + " is down, and two of three must stay up"
+                ? "skipped: machine " + downMachines.first() + " is down, and two of three must stay up"
                 : "";
     }
 
@@ -280,28 +280,28 @@ public final class Campaign {
                     workers.get(0).destroyForcibly();
                 } else {
                     Signals.send("STOP", workers.get(0).pid());
-                    later(fault, () -> Signals.send("CONT", workers.get(0).pid()));
+                    scheduleUndo(fault, () -> Signals.send("CONT", workers.get(0).pid()));
                 }
             }
             case KILL_MACHINE -> {
                 lab.kill(machine);
-                later(fault, () -> lab.start(machine));
+                scheduleUndo(fault, () -> lab.start(machine));
             }
             case KILL_CONTROL -> {
                 lab.killControl(machine);
-                later(fault, () -> lab.start(machine));
+                scheduleUndo(fault, () -> lab.start(machine));
             }
             case STOP_DATABASE -> {
                 database.stop();
-                later(fault, database::start);
+                scheduleUndo(fault, database::start);
             }
             case CUT_MACHINE -> {
                 lab.cut(machine);
-                later(fault, () -> lab.heal(machine));
+                scheduleUndo(fault, () -> lab.heal(machine));
             }
             case SLOW_MACHINE -> {
-                lab.slow(machine, LinkRate.of("50Mbit"));
-                later(fault, () -> lab.heal(machine));
+                lab.throttle(machine, LinkRate.of("50Mbit"));
+                scheduleUndo(fault, () -> lab.heal(machine));
             }
             case SCALE -> {
                 return scale.to(fault.workers()) ? "" : "skipped: the machine that runs the jobs does not respond";
@@ -310,9 +310,9 @@ public final class Campaign {
         return "";
     }
 
-    private void later(Fault fault, Damage.Act act) {
+    private void scheduleUndo(Fault fault, Damage.Act act) {
         if (takesMachine(fault.kind())) {
-            away.add(fault.machine());
+            downMachines.add(fault.machine());
         }
         undos.add(new Undo(now() + fault.lastsSeconds(), fault.machine(), act));
     }

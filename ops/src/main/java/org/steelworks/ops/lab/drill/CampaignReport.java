@@ -14,9 +14,9 @@ import java.util.Map;
  * The results of a fault campaign, written as JSON and HTML.
  *
  * @param meanSeconds the requested mean time between faults
- * @param processor the CPU seconds of the lab's processes, by use
+ * @param cpuSeconds the CPU seconds of the lab's processes, by use
  * @param hash the hash of the run's final state
- * @param calmHash the hash of a fault-free reference run
+ * @param referenceHash the hash of a fault-free reference run
  * @param sameLedger whether the two ledgers are byte-identical
  */
 public record CampaignReport(
@@ -25,15 +25,15 @@ public record CampaignReport(
         long steps,
         List<Observed> faults,
         TimeBudget time,
-        Map<ProcessorUse, Double> processor,
+        Map<ProcessorUse, Double> cpuSeconds,
         String hash,
-        String calmHash,
+        String referenceHash,
         boolean sameLedger) {
-    private static final double[] BARS = {0.5, 1, 2, 3, 5, 8, 15, 30, 60, Double.POSITIVE_INFINITY};
+    private static final double[] HISTOGRAM_BOUNDS = {0.5, 1, 2, 3, 5, 8, 15, 30, 60, Double.POSITIVE_INFINITY};
 
     /** Returns whether the run matches the fault-free run bit for bit. */
     public boolean exact() {
-        return hash.equals(calmHash) && sameLedger;
+        return hash.equals(referenceHash) && sameLedger;
     }
 
     /** Writes {@code campaign.json} and {@code campaign.html}. */
@@ -47,32 +47,32 @@ public record CampaignReport(
         ObjectNode root = JsonNodeFactory.instance.objectNode();
         root.put("seed", seed).put("mtbf_seconds", meanSeconds).put("seconds", round(time.seconds()));
         root.put("steps", steps).put("effective_time", round(time.effective()));
-        ObjectNode went = root.putObject("time_seconds").put("useful", round(time.useful()));
-        went.put("slower", round(time.slower())).put("stalled", round(time.stalled()));
+        ObjectNode timeNode = root.putObject("time_seconds").put("useful", round(time.useful()));
+        timeNode.put("slower", round(time.slower())).put("stalled", round(time.stalled()));
         ObjectNode uses = root.putObject("processor_seconds");
-        processor.forEach((use, seconds) -> uses.put(use.key(), round(seconds)));
-        root.put("hash", hash).put("calm_hash", calmHash);
+        cpuSeconds.forEach((use, seconds) -> uses.put(use.key(), round(seconds)));
+        root.put("hash", hash).put("calm_hash", referenceHash);
         root.put("same_ledger", sameLedger).put("exact", exact());
         put(root.putObject("recovery_seconds"), Recoveries.of(faults));
         ObjectNode kinds = root.putObject("recovery_seconds_by_kind");
-        Recoveries.byKind(faults).forEach(one -> put(kinds.putObject(one.kind().key()), one.recoveries()));
+        Recoveries.byKind(faults).forEach(entry -> put(kinds.putObject(entry.kind().key()), entry.recoveries()));
         ArrayNode list = root.putArray("faults");
-        for (Observed one : faults) {
-            ObjectNode node = list.addObject().put("at", round(one.beganSeconds()));
-            node.put("kind", one.fault().kind().key())
-                    .put("machine", one.fault().machine());
-            node.put("workers", one.fault().workers())
-                    .put("lasts", round(one.fault().lastsSeconds()));
-            node.put("step", one.step())
-                    .put("promised_seconds", one.fault().kind().promisedSeconds());
-            node.put("next_step_seconds", round(one.recoverySeconds())).put("kept", one.kept());
-            node.put("note", one.note());
+        for (Observed entry : faults) {
+            ObjectNode node = list.addObject().put("at", round(entry.beganSeconds()));
+            node.put("kind", entry.fault().kind().key())
+                    .put("machine", entry.fault().machine());
+            node.put("workers", entry.fault().workers())
+                    .put("lasts", round(entry.fault().lastsSeconds()));
+            node.put("step", entry.step())
+                    .put("promised_seconds", entry.fault().kind().promisedSeconds());
+            node.put("next_step_seconds", round(entry.recoverySeconds())).put("kept", entry.metPromise());
+            node.put("note", entry.note());
         }
         return root;
     }
 
     private static void put(ObjectNode node, Recoveries recoveries) {
-        node.put("count", recoveries.done())
+        node.put("count", recoveries.count())
                 .put("p50", round(recoveries.median()))
                 .put("p99", round(recoveries.p99()));
     }
@@ -98,7 +98,7 @@ public record CampaignReport(
                         ? "<p class=good>Weights, optimizer state and step ledger match those of a run"
                                 + " without faults: <code>" + hash + "</code>."
                         : "<p class=bad>The run differs from a run without faults: <code>" + hash + "</code> and <code>"
-                                + calmHash + "</code>.");
+                                + referenceHash + "</code>.");
         out.append(format(
                 "<p>Effective training time %.1f %%. From a fault to the next decided step: median %.2f s,"
                         + " 99th percentile %.2f s.",
@@ -107,33 +107,33 @@ public record CampaignReport(
         histogram(out, Recoveries.seconds(faults));
         out.append("<h2>By kind</h2><table><tr><th>fault<th class=n>done<th class=n>median<th class=n>p99<th"
                 + " class=n>promised");
-        for (Recoveries.OfKind one : Recoveries.byKind(faults)) {
+        for (Recoveries.OfKind entry : Recoveries.byKind(faults)) {
             out.append(format(
                     "<tr><td>%s<td class=n>%d<td class=n>%.2f s<td class=n>%.2f s<td class=n>%.0f s",
-                    one.kind().key().replace('_', ' '),
-                    one.recoveries().done(),
-                    one.recoveries().median(),
-                    one.recoveries().p99(),
-                    one.kind().promisedSeconds()));
+                    entry.kind().key().replace('_', ' '),
+                    entry.recoveries().count(),
+                    entry.recoveries().median(),
+                    entry.recoveries().p99(),
+                    entry.kind().promisedSeconds()));
         }
         out.append("</table>");
         out.append("<h2>Faults</h2><table><tr><th class=n>at<th>fault<th class=n>machine<th class=n>step"
                 + "<th class=n>next step after<th class=n>promised<th>");
-        for (Observed one : faults) {
+        for (Observed entry : faults) {
             out.append(format(
                     "<tr><td class=n>%.1f s<td>%s%s<td class=n>%s<td class=n>%d",
-                    one.beganSeconds(),
-                    one.fault().kind().key().replace('_', ' '),
-                    one.fault().workers() > 0 ? " to " + one.fault().workers() : "",
-                    one.fault().machine() == 0
+                    entry.beganSeconds(),
+                    entry.fault().kind().key().replace('_', ' '),
+                    entry.fault().workers() > 0 ? " to " + entry.fault().workers() : "",
+                    entry.fault().machine() == 0
                             ? ""
-                            : Integer.toString(one.fault().machine()),
-                    one.step()));
+                            : Integer.toString(entry.fault().machine()),
+                    entry.step()));
             out.append(
-                    Double.isNaN(one.recoverySeconds())
+                    Double.isNaN(entry.recoverySeconds())
                             ? "<td class=n>–"
-                            : format("<td class='n %s'>%.2f s", one.kept() ? "good" : "bad", one.recoverySeconds()));
-            out.append(format("<td class=n>%.0f s<td>%s", one.fault().kind().promisedSeconds(), one.note()));
+                            : format("<td class='n %s'>%.2f s", entry.metPromise() ? "good" : "bad", entry.recoverySeconds()));
+            out.append(format("<td class=n>%.0f s<td>%s", entry.fault().kind().promisedSeconds(), entry.note()));
         }
         return out.append("</table></html>\n").toString();
     }
@@ -145,21 +145,21 @@ public record CampaignReport(
         share(out, "no step under way", time.stalled(), time.seconds());
         out.append("</table><h2>CPU time by use</h2><table>");
         double all =
-                processor.values().stream().mapToDouble(Double::doubleValue).sum();
-        processor.forEach((use, seconds) -> share(out, use.words(), seconds, all));
+                cpuSeconds.values().stream().mapToDouble(Double::doubleValue).sum();
+        cpuSeconds.forEach((use, seconds) -> share(out, use.label(), seconds, all));
         out.append("</table>");
     }
 
-    private static void share(StringBuilder out, String what, double seconds, double all) {
+    private static void share(StringBuilder out, String label, double seconds, double all) {
         out.append(format(
                 "<tr><td style=width:14rem>%s<td class=n style=width:4rem>%.0f s<td><div class=bar style=width:%.0f%%></div>",
-                what, seconds, all > 0 ? 100 * seconds / all : 0));
+                label, seconds, all > 0 ? 100 * seconds / all : 0));
     }
 
     private static void histogram(StringBuilder out, List<Double> recoveries) {
         out.append("<h2>Time until the next step</h2><table>");
         double from = 0;
-        for (double to : BARS) {
+        for (double to : HISTOGRAM_BOUNDS) {
             double low = from;
             long count = recoveries.stream()
                     .filter(seconds -> seconds > low && seconds <= to)

@@ -10,35 +10,35 @@ public final class Damage implements AutoCloseable {
         void run() throws IOException;
     }
 
-    private final Act mend;
-    private final String byHand;
-    private final Thread atExit = new Thread(this::mendAtExit, "steel-drill-mend");
+    private final Act undo;
+    private final String manualFix;
+    private final Thread atExit = new Thread(this::undoAtExit, "steel-drill-mend");
     private boolean broken;
 
-    private Damage(Act mend, String byHand) {
-        this.mend = mend;
-        this.byHand = byHand;
+    private Damage(Act undo, String manualFix) {
+        this.undo = undo;
+        this.manualFix = manualFix;
     }
 
     /**
      * Injects a fault.
      *
-     * @param harm the injection, which must succeed fully or have no effect
-     * @param byHand instructions for the user if undoing fails
+     * @param inject the injection, which must succeed fully or have no effect
+     * @param manualFix instructions for the user if undoing fails
      */
-    public static Damage of(Act harm, Act mend, String byHand) throws IOException {
-        Damage damage = new Damage(mend, byHand);
-        damage.begin(harm);
+    public static Damage of(Act inject, Act undo, String manualFix) throws IOException {
+        Damage damage = new Damage(undo, manualFix);
+        damage.begin(inject);
         return damage;
     }
 
-    private synchronized void begin(Act harm) throws IOException {
+    private synchronized void begin(Act inject) throws IOException {
         Runtime.getRuntime().addShutdownHook(atExit);
-        harm.run();
+        inject.run();
         broken = true;
     }
 
-    private void mendAtExit() {
+    private void undoAtExit() {
         try {
             close();
         } catch (IOException e) {
@@ -53,9 +53,9 @@ public final class Damage implements AutoCloseable {
         }
         broken = false;
         try {
-            mend.run();
+            undo.run();
         } catch (IOException e) {
-            throw new IOException("the drill was not undone (" + e.getMessage() + "): " + byHand, e);
+            throw new IOException("the drill was not undone (" + e.getMessage() + "): " + manualFix, e);
         }
     }
 }

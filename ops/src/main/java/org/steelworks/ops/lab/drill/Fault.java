@@ -10,7 +10,7 @@ package org.steelworks.ops.lab.drill;
  */
 public record Fault(double atSeconds, FaultKind kind, int machine, double lastsSeconds, int workers) {
     /** Returns a copy that targets another machine. */
-    Fault at(int other) {
+    Fault onMachine(int other) {
         return new Fault(atSeconds, kind, other, lastsSeconds, workers);
     }
 }

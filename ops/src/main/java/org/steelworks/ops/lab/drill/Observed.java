@@ -12,7 +12,7 @@ public record Observed(Fault fault, double beganSeconds, long step, double recov
     /**
      * Returns whether recovery met the promised time. Also true if the fault was skipped or no recovery was observed.
      */
-    public boolean kept() {
+    public boolean metPromise() {
         return !(recoverySeconds > fault.kind().promisedSeconds());
     }
 }

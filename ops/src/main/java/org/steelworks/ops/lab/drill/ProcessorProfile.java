@@ -46,19 +46,19 @@ public final class ProcessorProfile implements AutoCloseable {
     }
 
     private synchronized void read() {
-        Map<Path, Long> now = new HashMap<>();
+        Map<Path, Long> currentTicks = new HashMap<>();
         for (ProcessHandle process : processes.get()) {
             try (DirectoryStream<Path> threads =
                     Files.newDirectoryStream(Path.of("/proc", Long.toString(process.pid()), "task"))) {
-                threads.forEach(thread -> read(thread, now));
+                threads.forEach(thread -> read(thread, currentTicks));
             } catch (IOException | DirectoryIteratorException e) {
                 // The process has exited.
             }
         }
-        ticks = now;
+        ticks = currentTicks;
     }
 
-    private void read(Path thread, Map<Path, Long> now) {
+    private void read(Path thread, Map<Path, Long> currentTicks) {
         String stat;
         try {
             stat = Files.readString(thread.resolve("stat"), StandardCharsets.ISO_8859_1);
@@ -71,7 +71,7 @@ public final class ProcessorProfile implements AutoCloseable {
         }
         String[] fields = stat.substring(nameEnd + 2).split(" ");
         long used = Long.parseLong(fields[USER_TIME]) + Long.parseLong(fields[USER_TIME + 1]);
-        now.put(thread, used);
+        currentTicks.put(thread, used);
         seconds.merge(
                 ProcessorUse.of(stat.substring(stat.indexOf('(') + 1, nameEnd)),
                 Math.max(0, used - ticks.getOrDefault(thread, 0L)) / TICKS_PER_SECOND,

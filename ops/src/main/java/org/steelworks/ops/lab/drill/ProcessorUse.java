@@ -14,11 +14,11 @@ public enum ProcessorUse implements Keyed {
     ACTORS("actors", "steel-pekko", "steel-worker"),
     OTHER("other");
 
-    private final String words;
+    private final String label;
     private final List<String> prefixes;
 
-    ProcessorUse(String words, String... prefixes) {
-        this.words = words;
+    ProcessorUse(String label, String... prefixes) {
+        this.label = label;
         this.prefixes = List.of(prefixes);
     }
 
@@ -33,7 +33,7 @@ public enum ProcessorUse implements Keyed {
     }
 
     /** Returns the label for reports. */
-    String words() {
-        return words;
+    String label() {
+        return label;
     }
 }

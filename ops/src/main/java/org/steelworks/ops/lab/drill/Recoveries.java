@@ -6,11 +6,11 @@ import java.util.List;
 /**
  * Statistics of the time from a fault to the next decided step.
  *
- * @param done the number of faults with an observed recovery
+ * @param count the number of faults with an observed recovery
  * @param median the median in seconds, or NaN if there were none
  * @param p99 the 99th percentile in seconds
  */
-public record Recoveries(int done, double median, double p99) {
+public record Recoveries(int count, double median, double p99) {
     static Recoveries of(List<Observed> faults) {
         List<Double> seconds = seconds(faults);
         return new Recoveries(seconds.size(), quantile(seconds, 0.5), quantile(seconds, 0.99));
@@ -20,7 +20,7 @@ public record Recoveries(int done, double median, double p99) {
     static List<Double> seconds(List<Observed> faults) {
         return faults.stream()
                 .map(Observed::recoverySeconds)
-                .filter(one -> !one.isNaN())
+                .filter(entry -> !entry.isNaN())
                 .sorted()
                 .toList();
     }
@@ -40,9 +40,9 @@ public record Recoveries(int done, double median, double p99) {
                 .map(kind -> new OfKind(
                         kind,
                         of(faults.stream()
-                                .filter(one -> one.fault().kind() == kind)
+                                .filter(entry -> entry.fault().kind() == kind)
                                 .toList())))
-                .filter(one -> one.recoveries().done() > 0)
+                .filter(entry -> entry.recoveries().count() > 0)
                 .toList();
     }
 }

@@ -33,13 +33,13 @@ public final class StepClock {
     }
 
     /** Reads new metrics lines. A step that is recomputed after a rollback counts only once. */
-    public void look(double nowSeconds) throws IOException {
+    public void poll(double nowSeconds) throws IOException {
         for (MetricsTail metrics : all) {
-            metrics.readLines(() -> {}, (bytes, from, length) -> see(JSON.readTree(bytes, from, length), nowSeconds));
+            metrics.readLines(() -> {}, (bytes, from, length) -> addLine(JSON.readTree(bytes, from, length), nowSeconds));
         }
     }
 
-    private void see(JsonNode line, double nowSeconds) {
+    private void addLine(JsonNode line, double nowSeconds) {
         long step = line.path("step").asLong();
         if (step > last) {
             last = step;
@@ -86,7 +86,7 @@ public final class StepClock {
      */
     int steadyAfter(long step, int workers) {
         return (int) steps.stream()
-                .filter(one -> one.step() > step && one.generation() == generation() && one.workers() == workers)
+                .filter(observed -> observed.step() > step && observed.generation() == generation() && observed.workers() == workers)
                 .count();
     }
 

@@ -19,9 +19,9 @@ public record TimeBudget(double useful, double slower, double stalled) {
      * How long steps count as disturbed after a fault. Restarted processes slow the others while they start up and
      * JIT-compile.
      */
-    private static final double UNCALM_SECONDS = 60;
+    private static final double DISTURBED_SECONDS = 60;
     /** The minimum number of undisturbed steps for a reliable mean. */
-    private static final int CALM_STEPS = 10;
+    private static final int MIN_UNDISTURBED_STEPS = 10;
     /** The number of steps to ignore at the start of a generation, while members warm up or copy state. */
     static final int COLD_STEPS = 3;
 
@@ -34,21 +34,21 @@ public record TimeBudget(double useful, double slower, double stalled) {
      */
     public static TimeBudget of(
             List<Seen> steps, double warmSeconds, double fromSeconds, double toSeconds, List<Observed> faults) {
-        Map<Integer, List<Seen>> calm = byWorkers(calm(between(steps, warmSeconds, toSeconds), faults));
+        Map<Integer, List<Seen>> undisturbed = byWorkers(undisturbed(between(steps, warmSeconds, toSeconds), faults));
         double useful = 0;
         double slower = 0;
-        for (List<Seen> some : byWorkers(between(steps, fromSeconds, toSeconds)).values()) {
-            double usual = usual(calm.getOrDefault(some.get(0).workers(), List.of()), some);
-            useful += usual * some.size();
-            slower += some.stream()
+        for (List<Seen> group : byWorkers(between(steps, fromSeconds, toSeconds)).values()) {
+            double referenceSeconds = referenceSeconds(undisturbed.getOrDefault(group.get(0).workers(), List.of()), group);
+            useful += referenceSeconds * group.size();
+            slower += group.stream()
                     .filter(step -> step.seconds() > 0)
-                    .mapToDouble(step -> step.seconds() - usual)
+                    .mapToDouble(step -> step.seconds() - referenceSeconds)
                     .sum();
         }
-        double all = toSeconds - fromSeconds;
-        useful = Math.min(useful, all);
-        slower = Math.max(0, Math.min(slower, all - useful));
-        return new TimeBudget(useful, slower, all - useful - slower);
+        double totalSeconds = toSeconds - fromSeconds;
+        useful = Math.min(useful, totalSeconds);
+        slower = Math.max(0, Math.min(slower, totalSeconds - useful));
+        return new TimeBudget(useful, slower, totalSeconds - useful - slower);
     }
 
     /** Returns the total time. */
@@ -71,31 +71,31 @@ public record TimeBudget(double useful, double slower, double stalled) {
         return steps.stream().collect(Collectors.groupingBy(Seen::workers));
     }
 
-    private static List<Seen> calm(List<Seen> steps, List<Observed> faults) {
-        List<Seen> calm = new ArrayList<>();
+    private static List<Seen> undisturbed(List<Seen> steps, List<Observed> faults) {
+        List<Seen> undisturbed = new ArrayList<>();
         for (int i = COLD_STEPS; i < steps.size(); i++) {
             Seen step = steps.get(i);
             boolean warm = steps.get(i - COLD_STEPS).generation() == step.generation();
             if (warm && step.seconds() > 0 && faults.stream().noneMatch(fault -> disturbs(fault, step))) {
-                calm.add(step);
+                undisturbed.add(step);
             }
         }
-        return calm;
+        return undisturbed;
     }
 
     private static boolean disturbs(Observed fault, Seen step) {
         return fault.note().isEmpty()
                 && fault.beganSeconds() <= step.atSeconds()
-                && fault.beganSeconds() + UNCALM_SECONDS > step.atSeconds() - step.seconds();
+                && fault.beganSeconds() + DISTURBED_SECONDS > step.atSeconds() - step.seconds();
     }
 
     /**
      * Returns the mean duration of undisturbed steps. With too few of them, it uses the median of all steps, which
      * overestimates useful time.
      */
-    private static double usual(List<Seen> calm, List<Seen> all) {
-        return calm.size() >= CALM_STEPS
-                ? calm.stream().mapToDouble(Seen::seconds).average().orElseThrow()
+    private static double referenceSeconds(List<Seen> undisturbed, List<Seen> all) {
+        return undisturbed.size() >= MIN_UNDISTURBED_STEPS
+                ? undisturbed.stream().mapToDouble(Seen::seconds).average().orElseThrow()
                 : all.stream().mapToDouble(Seen::seconds).sorted().toArray()[all.size() / 2];
     }
 }

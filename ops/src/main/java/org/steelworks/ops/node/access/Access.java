@@ -22,7 +22,7 @@ import org.steelworks.ops.transfer.upload.UploadStore;
 /** Works out what a token below the role admin may use on this node. Thread-safe. */
 public final class Access {
     /** These folders expose the environment and the memory of the node's processes. */
-    private static final List<Path> SYSTEM = List.of(Path.of("/proc"), Path.of("/sys"), Path.of("/dev"));
+    private static final List<Path> SYSTEM_FOLDERS = List.of(Path.of("/proc"), Path.of("/sys"), Path.of("/dev"));
 
     private final AccessSettings settings;
     private final HubSettings hub;
@@ -40,18 +40,18 @@ public final class Access {
      * @param jobs all jobs of the cluster
      */
     public TokenAccess of(JobOwner token, List<JobView> jobs) {
-        Set<Path> own = jobFolders(jobs.stream().filter(token::owns).map(JobView::dir));
-        Set<Path> others =
+        Set<Path> ownJobFolders = jobFolders(jobs.stream().filter(token::owns).map(JobView::dir));
+        Set<Path> otherJobFolders =
                 jobFolders(jobs.stream().filter(job -> !token.owns(job)).map(JobView::dir));
-        Set<Path> readable = readableFolders(token, own);
+        Set<Path> readable = readableFolders(token, ownJobFolders);
         Set<Path> writable = withTargets(settings.writeRoots());
-        writable.addAll(own);
+        writable.addAll(ownJobFolders);
         return new TokenAccess(
                 token.name(),
                 settings,
                 hub,
-                new ReadAccess(token.name(), new PathRule(readable, closed(settings.readRoots()))),
-                new WriteAccess(token.name(), new PathRule(writable, closed(List.of())), own, others),
+                new ReadAccess(token.name(), new PathRule(readable, deniedPaths(settings.readRoots()))),
+                new WriteAccess(token.name(), new PathRule(writable, deniedPaths(List.of())), ownJobFolders, otherJobFolders),
                 tasks);
     }
 
@@ -62,7 +62,7 @@ public final class Access {
     public ChildTask<JobInputs> startCheck(String recipe, Path dir, JobOwner owner, JobInputs inputs) {
         JobInputs listed = inputs.with(dir);
         PathRule links =
-                new PathRule(readableFolders(owner, jobFolders(listed.reads().stream())), closed(settings.readRoots()));
+                new PathRule(readableFolders(owner, jobFolders(listed.reads().stream())), deniedPaths(settings.readRoots()));
         return new StartCheck(recipe, dir, new ListedAccess(listed, new ReadAccess(owner.name(), links)), hub);
     }
 
@@ -71,7 +71,7 @@ public final class Access {
         JobInputs listed = inputs.with(dir);
         Set<Path> readable = withTargets(settings.readRoots());
         readable.addAll(jobFolders(listed.reads().stream()));
-        ReadAccess reads = new ReadAccess("", new PathRule(readable, closed(settings.readRoots())));
+        ReadAccess reads = new ReadAccess("", new PathRule(readable, deniedPaths(settings.readRoots())));
         return new RestoredAccess(new ListedAccess(listed, reads), settings.s3ReadPrefixes());
     }
 
@@ -89,19 +89,19 @@ public final class Access {
      * @param listed the configured roots. The jobs folder and the hub cache are denied unless a root names them
      *     exactly.
      */
-    private Set<Path> closed(List<Path> listed) {
-        List<Path> closed = new ArrayList<>(List.of(settings.jobsDir(), hub.cache()));
-        closed.removeAll(listed);
-        closed.add(settings.jobsDir().resolve(UploadId.FOLDER));
-        closed.addAll(SYSTEM);
-        closed.addAll(settings.secrets());
-        closed.addAll(hub.tokenFiles());
-        closed.addAll(S3Credentials.files(System.getenv()));
-        closed.add(S3Cache.ofProcess().root());
-        closed.add(settings.nodeDir());
+    private Set<Path> deniedPaths(List<Path> listed) {
+        List<Path> denied = new ArrayList<>(List.of(settings.jobsDir(), hub.cache()));
+        denied.removeAll(listed);
+        denied.add(settings.jobsDir().resolve(UploadId.FOLDER));
+        denied.addAll(SYSTEM_FOLDERS);
+        denied.addAll(settings.secrets());
+        denied.addAll(hub.tokenFiles());
+        denied.addAll(S3Credentials.files(System.getenv()));
+        denied.add(S3Cache.ofProcess().root());
+        denied.add(settings.nodeDir());
         String config = System.getenv().getOrDefault("XDG_CONFIG_HOME", System.getProperty("user.home") + "/.config");
-        closed.add(Path.of(config, "steel").toAbsolutePath().normalize());
-        return withTargets(closed);
+        denied.add(Path.of(config, "steel").toAbsolutePath().normalize());
+        return withTargets(denied);
     }
 
     /** Returns each folder both as given and with its links resolved. For folders that the administrator chose. */
@@ -118,11 +118,11 @@ public final class Access {
     private Set<Path> jobFolders(Stream<String> paths) {
         List<Path> anchors = new ArrayList<>(settings.writeRoots());
         anchors.add(settings.jobsDir());
-        List<Path> written = paths.map(Path::of).toList();
-        Set<Path> folders = new HashSet<>(written);
+        List<Path> givenFolders = paths.map(Path::of).toList();
+        Set<Path> folders = new HashSet<>(givenFolders);
         for (Path anchor : anchors) {
             Path target = Links.resolve(anchor).orElse(anchor);
-            written.stream()
+            givenFolders.stream()
                     .filter(folder -> folder.startsWith(anchor))
                     .forEach(folder -> folders.add(target.resolve(anchor.relativize(folder))));
         }

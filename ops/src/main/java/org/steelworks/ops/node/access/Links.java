@@ -16,14 +16,14 @@ final class Links {
 
     /** Resolves an absolute path. Returns empty if its links form a loop or cannot be read. */
     static Optional<Path> resolve(Path path) {
-        Deque<Path> rest = new ArrayDeque<>();
-        path.forEach(rest::add);
-        Path at = path.getRoot();
+        Deque<Path> remaining = new ArrayDeque<>();
+        path.forEach(remaining::add);
+        Path resolved = path.getRoot();
         int links = 0;
-        while (!rest.isEmpty()) {
-            Path next = at.resolve(rest.pop()).normalize();
+        while (!remaining.isEmpty()) {
+            Path next = resolved.resolve(remaining.pop()).normalize();
             if (!Files.isSymbolicLink(next)) {
-                at = next;
+                resolved = next;
             } else if (++links > MAX_LINKS) {
                 return Optional.empty();
             } else {
@@ -34,11 +34,11 @@ final class Links {
                     return Optional.empty();
                 }
                 for (int i = target.getNameCount() - 1; i >= 0; i--) {
-                    rest.push(target.getName(i));
+                    remaining.push(target.getName(i));
                 }
-                at = target.isAbsolute() ? target.getRoot() : at;
+                resolved = target.isAbsolute() ? target.getRoot() : resolved;
             }
         }
-        return Optional.of(at);
+        return Optional.of(resolved);
     }
 }

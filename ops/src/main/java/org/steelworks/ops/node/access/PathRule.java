@@ -10,27 +10,27 @@ import java.util.regex.Pattern;
  *
  * <p>Compares absolute, normalized paths and does not resolve links.
  *
- * @param open the allowed files and folders
- * @param closed the denied files and folders, which take precedence over the same path in {@code open}
+ * @param allowed the allowed files and folders
+ * @param denied the denied files and folders, which take precedence over the same path in {@code allowed}
  */
-public record PathRule(Set<Path> open, Set<Path> closed) {
+public record PathRule(Set<Path> allowed, Set<Path> denied) {
     /** The files of {@code steel cert} contain a cluster's keys, so they are denied in any folder. */
-    private static final Pattern KEYS = Pattern.compile(".*\\.(join|invite|p12)|authority\\.password|data\\.key");
+    private static final Pattern KEY_FILES = Pattern.compile(".*\\.(join|invite|p12)|authority\\.password|data\\.key");
 
     public PathRule {
-        open = Set.copyOf(open);
-        closed = Set.copyOf(closed);
+        allowed = Set.copyOf(allowed);
+        denied = Set.copyOf(denied);
     }
 
     public boolean allows(Path path) {
-        if (KEYS.matcher(String.valueOf(path.getFileName())).matches()) {
+        if (KEY_FILES.matcher(String.valueOf(path.getFileName())).matches()) {
             return false;
         }
-        for (Path above = path; above != null; above = above.getParent()) {
-            if (closed.contains(above)) {
+        for (Path ancestor = path; ancestor != null; ancestor = ancestor.getParent()) {
+            if (denied.contains(ancestor)) {
                 return false;
             }
-            if (open.contains(above)) {
+            if (allowed.contains(ancestor)) {
                 return true;
             }
         }

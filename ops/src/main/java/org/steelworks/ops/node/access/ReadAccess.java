@@ -42,8 +42,8 @@ public final class ReadAccess {
      * @param path absolute
      */
     public void require(String key, Path path) {
-        refusal(path).ifPresent(why -> {
-            throw new AccessRefused(Kind.FORBIDDEN, key + ": the token '" + token + "' may not read " + why, HINT);
+        refusal(path).ifPresent(reason -> {
+            throw new AccessRefused(Kind.FORBIDDEN, key + ": the token '" + token + "' may not read " + reason, HINT);
         });
     }
 
@@ -62,9 +62,9 @@ public final class ReadAccess {
         while (!folders.isEmpty()) {
             Path folder = folders.pop();
             if (Files.isDirectory(folder) && !checked.contains(folder) && seen.add(folder)) {
-                Optional<String> why = refusedEntry(folder, folders);
-                if (why.isPresent()) {
-                    return Optional.of(path + ", because " + why.get());
+                Optional<String> reason = refusedEntry(folder, folders);
+                if (reason.isPresent()) {
+                    return Optional.of(path + ", because " + reason.get());
                 }
             }
         }

@@ -37,10 +37,10 @@ record RestoredAccess(ListedAccess job, List<S3Url> prefixes) implements InputCh
         }
     }
 
-    private static AccessRefused refused(Input input, Object place, String setting) {
+    private static AccessRefused refused(Input input, Object location, String setting) {
         return new AccessRefused(
                 AccessRefused.Kind.FORBIDDEN,
-                input.key() + ": the run in the mirror uses " + place
+                input.key() + ": the run in the mirror uses " + location
                         + ", which this job may not read: ask an administrator to add it to " + setting,
                 "Then resume the job");
     }

@@ -12,10 +12,10 @@ import org.steelworks.ops.node.access.AccessRefused.Kind;
  * Checks where a token's job may write. Blocks on disk I/O.
  *
  * @param rule allows the write roots and the folders of the token's jobs
- * @param own the folders of the token's jobs
- * @param others the folders of all other jobs
+ * @param ownJobFolders the folders of the token's jobs
+ * @param otherJobFolders the folders of all other jobs
  */
-record WriteAccess(String token, PathRule rule, Set<Path> own, Set<Path> others) {
+record WriteAccess(String token, PathRule rule, Set<Path> ownJobFolders, Set<Path> otherJobFolders) {
     private static final String ROOTS = AccessSettings.WRITE_ROOTS;
 
     /** A token may read the folders of its jobs, so a job must not take over a folder with someone else's files. */
@@ -26,11 +26,11 @@ record WriteAccess(String token, PathRule rule, Set<Path> own, Set<Path> others)
                         dir,
                         "",
                         "Leave out --dir, or ask an administrator to add a folder above it to " + ROOTS));
-        boolean taken = others.stream().anyMatch(other -> other.startsWith(target) || target.startsWith(other));
-        boolean fresh = !rule.open().contains(target)
-                && rule.closed().stream().noneMatch(closed -> closed.startsWith(target))
+        boolean taken = otherJobFolders.stream().anyMatch(other -> other.startsWith(target) || target.startsWith(other));
+        boolean fresh = !rule.allowed().contains(target)
+                && rule.denied().stream().noneMatch(closed -> closed.startsWith(target))
                 && isEmpty(target);
-        if (taken || !(own.contains(target) || fresh)) {
+        if (taken || !(ownJobFolders.contains(target) || fresh)) {
             throw refused(
                     "dir",
                     dir,
@@ -79,8 +79,8 @@ record WriteAccess(String token, PathRule rule, Set<Path> own, Set<Path> others)
         }
     }
 
-    private AccessRefused refused(String key, Path path, String why, String hint) {
+    private AccessRefused refused(String key, Path path, String reason, String hint) {
         return new AccessRefused(
-                Kind.FORBIDDEN, key + ": the token '" + token + "' may not write to " + path + why, hint);
+                Kind.FORBIDDEN, key + ": the token '" + token + "' may not write to " + path + reason, hint);
     }
 }

@@ -9,13 +9,13 @@ import org.steelworks.core.html.Html;
  * @param path the API path
  * @param body the JSON body, or null. A {@code %} is replaced with the value of the input field.
  * @param label the button's text
- * @param sure the confirmation prompt, or null
+ * @param confirmation the confirmation prompt, or null
  * @param field the label of a numeric input field, or null
  * @param value the field's initial value
  */
-record Action(String method, String path, String body, String label, String sure, String field, long value) {
-    static Action post(String path, String body, String label, String sure) {
-        return new Action("POST", path, body, label, sure, null, 0);
+record Action(String method, String path, String body, String label, String confirmation, String field, long value) {
+    static Action post(String path, String body, String label, String confirmation) {
+        return new Action("POST", path, body, label, confirmation, null, 0);
     }
 
     void render(Html html) {
@@ -37,7 +37,7 @@ record Action(String method, String path, String body, String label, String sure
                 "data-body",
                 body,
                 "data-sure",
-                sure);
+                confirmation);
         html.element("span", "", "class", "answer", "role", "status").close("span");
     }
 
@@ -56,23 +56,23 @@ record Action(String method, String path, String body, String label, String sure
         return post(
                 "/api/v1/workers/" + worker.replace("/", "%2F") + "/restart",
                 null,
-                words.say("action.restart"),
-                words.say("action.restart.sure", worker));
+                words.translate("action.restart"),
+                words.translate("action.restart.sure", worker));
     }
 
     static Action drain(String node, boolean drained, Words words) {
         return post(
                 "/api/v1/nodes/" + node + "/drain",
                 "{\"drained\":" + drained + "}",
-                words.say(drained ? "action.drain" : "action.undrain"),
-                drained ? words.say("action.drain.sure", node) : null);
+                words.translate(drained ? "action.drain" : "action.undrain"),
+                drained ? words.translate("action.drain.sure", node) : null);
     }
 
     static Action dismiss(String node, Words words) {
         return post(
                 "/api/v1/nodes/" + node + "/dismiss",
                 null,
-                words.say("action.dismiss"),
-                words.say("action.dismiss.sure", node));
+                words.translate("action.dismiss"),
+                words.translate("action.dismiss.sure", node));
     }
 }

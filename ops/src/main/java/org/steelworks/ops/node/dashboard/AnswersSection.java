@@ -11,7 +11,7 @@ import org.steelworks.ops.run.files.Completions;
 /** Shows the completions of one step of a GRPO run, with a filter for step and verdict. */
 final class AnswersSection {
     /** The maximum number of completions on the page. */
-    static final int MOST = 40;
+    static final int MAX_ANSWERS = 40;
 
     /**
      * The selected filter.
@@ -29,30 +29,30 @@ final class AnswersSection {
             String verdict = query.getOrDefault(VERDICT, "");
             return new Wish(
                     step.matches("[1-9]\\d{0,17}") ? Long.parseLong(step) : 0,
-                    Stream.of(Verdict.values()).anyMatch(one -> one.key().equals(verdict)) ? verdict : "");
+                    Stream.of(Verdict.values()).anyMatch(candidate -> candidate.key().equals(verdict)) ? verdict : "");
         }
     }
 
     private final Html html;
     private final Words words;
-    private final ComparisonSections texts;
+    private final ComparisonSections textRenderer;
 
     AnswersSection(Html html, Words words) {
         this.html = html;
         this.words = words;
-        this.texts = new ComparisonSections(html, words);
+        this.textRenderer = new ComparisonSections(html, words);
     }
 
     /** Renders nothing if the run has no completions. */
-    void of(JobId job, Wish wish, Completions answers) {
+    void of(JobId job, Wish options, Completions answers) {
         if (answers.step() == 0) {
             return;
         }
-        filter(job, wish, answers);
+        filter(job, options, answers);
         html.open("section", "id", "answers", "data-section", "");
-        html.element("h2", words.say("answers.title", Words.count(answers.step())));
+        html.element("h2", words.translate("answers.title", Words.count(answers.step())));
         if (answers.shown().isEmpty()) {
-            html.element("p", words.say("answers.none"), "class", "nothing");
+            html.element("p", words.translate("answers.none"), "class", "nothing");
         }
         html.open("ol", "class", "questions");
         List<Completions.Answer> shown = answers.shown();
@@ -69,27 +69,27 @@ final class AnswersSection {
 
     private void prompt(List<Completions.Answer> answers, String id) {
         html.open("li", "class", "panel");
-        texts.text(id + "-prompt", answers.get(0).prompt());
+        textRenderer.text(id + "-prompt", answers.get(0).prompt());
         html.open("dl", "class", "answers");
         for (int i = 0; i < answers.size(); i++) {
             Completions.Answer answer = answers.get(i);
-            html.open("div").open("dt").piece(words.verdict(answer.verdict()));
-            String worth = words.say(
+            html.open("div").open("dt").raw(words.verdict(answer.verdict()));
+            String rewardText = words.translate(
                     "answers.worth",
                     Words.number(answer.reward(), 2),
                     Words.number(answer.advantage(), 2),
                     Words.count(answer.tokens()));
-            html.element("span", " " + worth, "class", "note").close("dt").open("dd");
-            texts.text(id + "-" + i, answer.text());
+            html.element("span", " " + rewardText, "class", "note").close("dt").open("dd");
+            textRenderer.text(id + "-" + i, answer.text());
             html.close("dd").close("div");
         }
         html.close("dl").close("li");
     }
 
     /** The form is outside any section, so that live updates do not reset the selection. */
-    private void filter(JobId job, Wish wish, Completions answers) {
+    private void filter(JobId job, Wish options, Completions answers) {
         html.open("form", "class", "filter", "action", "/ui/runs/" + job + "#answers", "method", "get");
-        html.open("label").text(words.say("answers.step") + " ");
+        html.open("label").text(words.translate("answers.step") + " ");
         html.open(
                 "input",
                 "type",
@@ -99,23 +99,23 @@ final class AnswersSection {
                 "name",
                 Wish.STEP,
                 "value",
-                wish.step() == 0 ? "" : Long.toString(wish.step()),
+                options.step() == 0 ? "" : Long.toString(options.step()),
                 "placeholder",
-                words.say("answers.newest"));
-        html.close("label").open("label").text(words.say("answers.show") + " ");
+                words.translate("answers.newest"));
+        html.close("label").open("label").text(words.translate("answers.show") + " ");
         html.open("select", "name", Wish.VERDICT);
-        html.element("option", words.say("filter.all"), "value", "");
+        html.element("option", words.translate("filter.all"), "value", "");
         for (Verdict verdict : Verdict.values()) {
             int count = answers.counts().getOrDefault(verdict.key(), 0);
             html.element(
                     "option",
-                    words.say("verdict." + verdict.key()) + " (" + count + ")",
+                    words.translate("verdict." + verdict.key()) + " (" + count + ")",
                     "value",
                     verdict.key(),
                     "selected",
-                    verdict.key().equals(wish.verdict()) ? "" : null);
+                    verdict.key().equals(options.verdict()) ? "" : null);
         }
         html.close("select").close("label");
-        html.element("button", words.say("filter.go"), "type", "submit").close("form");
+        html.element("button", words.translate("filter.go"), "type", "submit").close("form");
     }
 }

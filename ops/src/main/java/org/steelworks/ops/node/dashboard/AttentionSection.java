@@ -9,12 +9,12 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 
 /** The alerts at the top of a page, each with advice. The first alert is shown larger. */
 final class AttentionSection {
-    private static final int LISTED = 6;
+    private static final int MAX_LISTED = 6;
 
     private final Html html;
     private final Words words;
     private final ClusterSnapshot snapshot;
-    private boolean linked = true;
+    private boolean linkToJob = true;
 
     AttentionSection(Html html, Words words, ClusterSnapshot snapshot) {
         this.html = html;
@@ -24,87 +24,87 @@ final class AttentionSection {
 
     /** Renders all alerts, or an all-clear line if there are none. */
     void all() {
-        show(snapshot.attentions(), true);
+        show(snapshot.alerts(), true);
     }
 
     /** Renders the alerts of one job, if it has any. */
-    void of(JobView job) {
-        linked = false;
+    void renderForJob(JobView job) {
+        linkToJob = false;
         show(
-                snapshot.attentions().stream()
-                        .filter(one -> one.subject().equals(job.id().value()))
+                snapshot.alerts().stream()
+                        .filter(alert -> alert.subject().equals(job.id().value()))
                         .toList(),
                 false);
     }
 
-    private void show(List<Attention> attentions, boolean calm) {
-        html.open("section", "id", "attention", "data-section", "", "aria-label", words.say("attention.title"));
-        if (attentions.isEmpty()) {
-            if (calm) {
+    private void show(List<Attention> alerts, boolean showAllClear) {
+        html.open("section", "id", "attention", "data-section", "", "aria-label", words.translate("attention.title"));
+        if (alerts.isEmpty()) {
+            if (showAllClear) {
                 html.open("p", "class", "well");
                 html.element("span", "✓", "class", "icon", "aria-hidden", "true");
-                html.text(words.say("attention.none")).close("p");
+                html.text(words.translate("attention.none")).close("p");
             }
             html.close("section");
             return;
         }
-        card(attentions.get(0), true);
-        List<Attention> others = attentions.subList(1, attentions.size());
-        others.stream().limit(LISTED).forEach(one -> card(one, false));
-        if (others.size() > LISTED) {
+        card(alerts.get(0), true);
+        List<Attention> others = alerts.subList(1, alerts.size());
+        others.stream().limit(MAX_LISTED).forEach(alert -> card(alert, false));
+        if (others.size() > MAX_LISTED) {
             html.open("details", "id", "attention-more");
-            html.element("summary", words.say("attention.more", others.size() - LISTED));
-            others.stream().skip(LISTED).limit(100).forEach(one -> card(one, false));
+            html.element("summary", words.translate("attention.more", others.size() - MAX_LISTED));
+            others.stream().skip(MAX_LISTED).limit(100).forEach(alert -> card(alert, false));
             html.close("details");
         }
         html.close("section");
     }
 
-    private void card(Attention attention, boolean first) {
-        boolean urgent = attention.kind().severity() == Attention.Severity.URGENT;
+    private void card(Attention alert, boolean first) {
+        boolean urgent = alert.kind().severity() == Attention.Severity.URGENT;
         html.open(
                 "div",
                 "class",
                 "alarm" + (urgent ? " urgent" : " soon") + (first ? " first" : ""),
                 "data-kind",
-                attention.kind().key());
+                alert.kind().key());
         html.open(first ? "h2" : "h3");
         html.element("span", urgent ? "⚠" : "◔", "class", "icon", "aria-hidden", "true");
-        html.element("span", words.say(urgent ? "attention.urgent" : "attention.soon") + ": ", "class", "quiet");
-        html.text(words.attention().sentence(attention)).close(first ? "h2" : "h3");
-        if (!attention.detail().isEmpty()) {
+        html.element("span", words.translate(urgent ? "attention.urgent" : "attention.soon") + ": ", "class", "quiet");
+        html.text(words.attention().sentence(alert)).close(first ? "h2" : "h3");
+        if (!alert.detail().isEmpty()) {
             html.open("div", "class", "why")
-                    .piece(words.reason(attention.detail()))
+                    .raw(words.reason(alert.detail()))
                     .close("div");
         }
         html.open("p", "class", "do");
-        html.element("strong", words.say("attention.do") + " ");
-        html.text(words.attention().toDo(attention)).close("p");
+        html.element("strong", words.translate("attention.do") + " ");
+        html.text(words.attention().advice(alert)).close("p");
         html.open("p", "class", "actions");
-        actions(attention);
+        actions(alert);
         html.open("span", "class", "since")
-                .text(words.say("attention.since") + " ")
-                .piece(words.age(attention.sinceMs()))
+                .text(words.translate("attention.since") + " ")
+                .raw(words.age(alert.sinceMs()))
                 .close("span");
         html.close("p").close("div");
     }
 
-    private void actions(Attention attention) {
-        if (attention.kind() == Attention.Kind.WORKER_GIVEN_UP) {
-            Action.restart(attention.subject(), words).render(html);
-        } else if (attention.kind() == Attention.Kind.NODE_LOST) {
-            Action.dismiss(attention.subject(), words).render(html);
+    private void actions(Attention alert) {
+        if (alert.kind() == Attention.Kind.WORKER_GIVEN_UP) {
+            Action.restart(alert.subject(), words).render(html);
+        } else if (alert.kind() == Attention.Kind.NODE_LOST) {
+            Action.dismiss(alert.subject(), words).render(html);
         }
         snapshot.jobs().stream()
-                .filter(job -> job.id().value().equals(attention.subject()))
+                .filter(job -> job.id().value().equals(alert.subject()))
                 .findFirst()
                 .ifPresent(job -> {
                     if (job.state() == JobState.FAILED) {
-                        Action.post("/api/v1/jobs/" + job.id() + "/resume", null, words.say("action.resume"), null)
+                        Action.post("/api/v1/jobs/" + job.id() + "/resume", null, words.translate("action.resume"), null)
                                 .render(html);
                     }
-                    if (linked) {
-                        html.element("a", words.say("attention.job"), "href", "/ui/runs/" + job.id());
+                    if (linkToJob) {
+                        html.element("a", words.translate("attention.job"), "href", "/ui/runs/" + job.id());
                     }
                 });
     }

@@ -8,34 +8,34 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 /** Members, workers, actors and their health. */
 record ClusterPage(Html html, Words words) {
 
-    static String render(Language language, ClusterSnapshot snapshot, PageRequest asked) {
+    static String render(Language language, ClusterSnapshot snapshot, PageRequest request) {
         Words words = new Words(language);
-        return new Frame(language, "/ui/cluster").live(words.say("cluster.title"), html -> {
-            html.element("h1", words.say("cluster.title"));
+        return new Frame(language, "/ui/cluster").live(words.translate("cluster.title"), html -> {
+            html.element("h1", words.translate("cluster.title"));
             new AttentionSection(html, words, snapshot).all();
             new ClusterPage(html, words).contents(snapshot);
             Sections sections = new Sections(html, words);
-            sections.filter(asked);
-            new MembersSection(html, words, sections).show(snapshot, asked);
-            sections.workers(snapshot.workers(), asked);
-            sections.actors(snapshot.actors(), asked);
+            sections.filter(request);
+            new MembersSection(html, words, sections).render(snapshot, request);
+            sections.workers(snapshot.workers(), request);
+            sections.actors(snapshot.actors(), request);
         });
     }
 
     /** Renders a link to each table, with the number of its rows that need attention. */
     private void contents(ClusterSnapshot snapshot) {
-        html.open("nav", "class", "pages contents", "aria-label", words.say("cluster.title"));
+        html.open("nav", "class", "pages contents", "aria-label", words.translate("cluster.title"));
         link("members", MembersSection.withMissing(snapshot), NeedsALook::member);
         link("workers", snapshot.workers(), NeedsALook::worker);
         link("actors", snapshot.actors(), NeedsALook::actor);
         html.close("nav");
     }
 
-    private <T> void link(String section, List<T> all, Predicate<T> needsALook) {
+    private <T> void link(String section, List<T> rows, Predicate<T> needsAttention) {
         html.open("span").open("a", "href", "#" + section);
-        html.text(words.say(section + ".title") + " " + Words.count(all.size()))
+        html.text(words.translate(section + ".title") + " " + Words.count(rows.size()))
                 .close("a")
                 .text(" ");
-        html.piece(words.look(all.stream().filter(needsALook).count())).close("span");
+        html.raw(words.attentionBadge(rows.stream().filter(needsAttention).count())).close("span");
     }
 }

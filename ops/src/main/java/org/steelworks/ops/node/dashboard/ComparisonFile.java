@@ -13,19 +13,19 @@ import org.steelworks.eval.result.ResultFiles;
 /** Renders the comparison of two evaluations as a self-contained HTML file. */
 public final class ComparisonFile {
     /** The maximum number of questions in the file. */
-    static final int MOST = 300;
+    static final int MAX_QUESTIONS = 300;
 
     private ComparisonFile() {}
 
     /** Returns the HTML. Questions on which the models disagree come first. */
     public static String render(Comparison comparison) throws IOException {
         Words words = new Words(Language.EN);
-        String title = words.say("compare.title");
-        List<Pair> differ = comparison.pairs("", Shown.DIFFER);
+        String title = words.translate("compare.title");
+        List<Pair> disagreements = comparison.pairs("", Shown.DIFFER);
         List<Pair> all = comparison.pairs("", Shown.ALL);
-        List<Pair> some = new ArrayList<>(spread(differ, MOST));
-        some.addAll(spread(all.subList(differ.size(), all.size()), MOST - some.size()));
-        Html html = new Html().piece("<!doctype html>");
+        List<Pair> selected = new ArrayList<>(sampleEvenly(disagreements, MAX_QUESTIONS));
+        selected.addAll(sampleEvenly(all.subList(disagreements.size(), all.size()), MAX_QUESTIONS - selected.size()));
+        Html html = new Html().raw("<!doctype html>");
         html.open("html", "lang", Language.EN.tag()).open("head");
         html.open("meta", "charset", "utf-8");
         html.open("meta", "name", "viewport", "content", "width=device-width, initial-scale=1");
@@ -37,21 +37,21 @@ public final class ComparisonFile {
                 "default-src 'none'; style-src 'unsafe-inline'");
         html.element("title", title + " · Steelworks")
                 .open("style")
-                .piece(Resources.text(ComparisonFile.class, "steel.css"))
+                .raw(Resources.text(ComparisonFile.class, "steel.css"))
                 .close("style");
         html.close("head").open("body").open("main").element("h1", title);
-        ComparisonSections compared = new ComparisonSections(html, words);
-        compared.sides(
+        ComparisonSections sections = new ComparisonSections(html, words);
+        sections.sides(
                 side(comparison.firstModel(), comparison.first()), side(comparison.secondModel(), comparison.second()));
-        compared.tasks(comparison);
-        html.open("section").element("h2", words.say("compare.questions"));
+        sections.tasks(comparison);
+        html.open("section").element("h2", words.translate("compare.questions"));
         html.element(
                 "p",
-                words.say(
-                        "compare.some", Words.count(some.size()), Words.count(all.size()), Words.count(differ.size())),
+                words.translate(
+                        "compare.some", Words.count(selected.size()), Words.count(all.size()), Words.count(disagreements.size())),
                 "class",
                 "note");
-        compared.questions(comparison.read(some), 1);
+        sections.questions(comparison.read(selected), 1);
         return html.close("section").close("main").close("body").close("html").toString();
     }
 
@@ -62,15 +62,15 @@ public final class ComparisonFile {
                 .toString();
     }
 
-    /** Picks at most {@code most} evenly spaced elements, so that later tasks are also represented. */
-    static <T> List<T> spread(List<T> all, int most) {
-        if (all.size() <= most) {
+    /** Picks at most {@code maxCount} evenly spaced elements, so that later tasks are also represented. */
+    static <T> List<T> sampleEvenly(List<T> all, int maxCount) {
+        if (all.size() <= maxCount) {
             return all;
         }
-        List<T> some = new ArrayList<>();
-        for (long i = 0; i < most; i++) {
-            some.add(all.get((int) (i * all.size() / most)));
+        List<T> selected = new ArrayList<>();
+        for (long i = 0; i < maxCount; i++) {
+            selected.add(all.get((int) (i * all.size() / maxCount)));
         }
-        return some;
+        return selected;
     }
 }

@@ -20,27 +20,27 @@ import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
 /** The page that compares two evaluation jobs, question by question. */
-record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) {
+record ComparisonPage(Words words, Html html, JobView job, ComparisonWish options) {
     /** The number of questions per page. */
-    static final int PAGE = 20;
+    static final int PAGE_SIZE = 20;
     /** The maximum number of jobs in the drop-down list. */
-    private static final int JOBS = 200;
+    private static final int MAX_JOB_CHOICES = 200;
 
     static String render(
-            Language language, JobView job, ClusterSnapshot snapshot, ComparisonWish wish, Comparisons comparisons) {
+            Language language, JobView job, ClusterSnapshot snapshot, ComparisonWish options, Comparisons comparisons) {
         Words words = new Words(language);
-        return new Frame(language, path(job) + wish.query()).live(words.say("compare.title"), html -> {
-            html.element("h1", words.say("compare.title"));
-            ComparisonPage page = new ComparisonPage(words, html, job, wish);
+        return new Frame(language, path(job) + options.query()).live(words.translate("compare.title"), html -> {
+            html.element("h1", words.translate("compare.title"));
+            ComparisonPage page = new ComparisonPage(words, html, job, options);
             Optional<JobView> other = snapshot.jobs().stream()
-                    .filter(one -> one.id().value().equals(wish.other()) && isEvaluation(one))
+                    .filter(candidate -> candidate.id().value().equals(options.other()) && isEvaluation(candidate))
                     .findFirst();
-            choice(html, words, job, snapshot, wish.other());
-            if (wish.other().isEmpty()) {
+            renderJobPicker(html, words, job, snapshot, options.other());
+            if (options.other().isEmpty()) {
                 return;
             }
             if (other.isEmpty()) {
-                page.sentence(Sections.text(words.say("compare.no_job", wish.other())));
+                page.renderPlaceholder(Sections.text(words.translate("compare.no_job", options.other())));
                 return;
             }
             new ComparisonSections(html, words).sides(side(job), side(other.get()));
@@ -58,26 +58,26 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) 
 
     private static String side(JobView job) {
         return new Html()
-                .piece(Sections.jobLink(job.id().value()))
+                .raw(Sections.jobLink(job.id().value()))
                 .element("p", job.name(), "class", "note")
                 .toString();
     }
 
     /** Renders the form for choosing the other evaluation, with the newest first. */
-    static void choice(Html html, Words words, JobView job, ClusterSnapshot snapshot, String chosen) {
+    static void renderJobPicker(Html html, Words words, JobView job, ClusterSnapshot snapshot, String chosen) {
         List<JobView> others = snapshot.jobs().stream()
-                .filter(one -> isEvaluation(one) && !one.id().equals(job.id()))
+                .filter(candidate -> isEvaluation(candidate) && !candidate.id().equals(job.id()))
                 .sorted(Comparator.comparingLong(JobView::changedMs).reversed())
-                .limit(JOBS)
+                .limit(MAX_JOB_CHOICES)
                 .toList();
         html.open("section", "id", "compare", "data-section", "");
-        html.element("h2", words.say("compare.choose"));
+        html.element("h2", words.translate("compare.choose"));
         if (others.isEmpty()) {
-            html.element("p", words.say("compare.none"), "class", "nothing").close("section");
+            html.element("p", words.translate("compare.none"), "class", "nothing").close("section");
             return;
         }
         html.open("form", "class", "filter", "action", path(job), "method", "get");
-        html.open("label").text(words.say("compare.with") + " ");
+        html.open("label").text(words.translate("compare.with") + " ");
         html.open("select", "name", ComparisonWish.OTHER);
         for (JobView other : others) {
             String id = other.id().value();
@@ -85,14 +85,14 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) 
             html.element("option", name, "value", id, "selected", id.equals(chosen) ? "" : null);
         }
         html.close("select").close("label");
-        html.element("button", words.say("compare.go"), "type", "submit");
+        html.element("button", words.translate("compare.go"), "type", "submit");
         html.close("form").close("section");
     }
 
     /** Renders a message in place of the comparison. A live update fills in the sections once results are available. */
-    private void sentence(String piece) {
+    private void renderPlaceholder(String messageHtml) {
         html.open("section", "id", "compared", "data-section", "");
-        html.open("p", "class", "reason").piece(piece).close("p").close("section");
+        html.open("p", "class", "reason").raw(messageHtml).close("p").close("section");
         html.open("section", "id", "questions", "data-section", "").close("section");
     }
 
@@ -101,48 +101,48 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) 
             Optional<ResultFiles> first = EvalScores.files(Path.of(job.dir()));
             Optional<ResultFiles> second = EvalScores.files(Path.of(other.dir()));
             if (first.isEmpty() || second.isEmpty()) {
-                JobView without = first.isEmpty() ? job : other;
-                String why = without.state() == JobState.SUCCEEDED ? "compare.gone" : "compare.not_yet";
-                sentence(Sections.text(words.say(why, without.id())));
+                JobView jobWithoutResults = first.isEmpty() ? job : other;
+                String messageKey = jobWithoutResults.state() == JobState.SUCCEEDED ? "compare.gone" : "compare.not_yet";
+                renderPlaceholder(Sections.text(words.translate(messageKey, jobWithoutResults.id())));
                 return;
             }
             Comparison comparison = comparisons.of(first.get(), second.get());
-            List<Pair> pairs = comparison.pairs(wish.task(), wish.shown());
-            Page<Pair> page = Page.of(pairs, wish.page(), PAGE);
+            List<Pair> pairs = comparison.pairs(options.task(), options.shown());
+            Page<Pair> page = Page.of(pairs, options.page(), PAGE_SIZE);
             List<Question> questions = comparison.read(page.rows());
             ComparisonSections sections = new ComparisonSections(html, words);
             sections.tasks(comparison);
             filter(comparison);
             html.open("section", "id", "questions", "data-section", "");
-            html.element("h2", words.say("compare.questions"));
+            html.element("h2", words.translate("compare.questions"));
             if (questions.isEmpty()) {
-                html.element("p", words.say("compare.no_questions"), "class", "nothing");
+                html.element("p", words.translate("compare.no_questions"), "class", "nothing");
             }
-            sections.questions(questions, (page.number() - 1) * PAGE + 1);
+            sections.questions(questions, (page.number() - 1) * PAGE_SIZE + 1);
             pages(page.number(), page.pages(), page.all());
             html.close("section");
         } catch (IOException e) {
-            sentence(words.reason(Reason.plain(e.getMessage())));
+            renderPlaceholder(words.reason(Reason.plain(e.getMessage())));
         }
     }
 
     /** The form is outside any section, so that live updates do not reset the selection. */
     private void filter(Comparison comparison) {
         html.open("form", "class", "filter", "action", path(job) + "#questions", "method", "get");
-        html.open("input", "type", "hidden", "name", ComparisonWish.OTHER, "value", wish.other());
-        html.open("label").text(words.say("compare.show") + " ").open("select", "name", ComparisonWish.SHOWN);
+        html.open("input", "type", "hidden", "name", ComparisonWish.OTHER, "value", options.other());
+        html.open("label").text(words.translate("compare.show") + " ").open("select", "name", ComparisonWish.SHOWN);
         for (Shown shown : Shown.values()) {
             html.element(
                     "option",
-                    words.say("shown." + shown.word()),
+                    words.translate("shown." + shown.urlName()),
                     "value",
-                    shown.word(),
+                    shown.urlName(),
                     "selected",
-                    shown == wish.shown() ? "" : null);
+                    shown == options.shown() ? "" : null);
         }
         html.close("select").close("label");
-        html.open("label").text(words.say("col.task") + " ").open("select", "name", ComparisonWish.TASK);
-        html.element("option", words.say("filter.all"), "value", "");
+        html.open("label").text(words.translate("col.task") + " ").open("select", "name", ComparisonWish.TASK);
+        html.element("option", words.translate("filter.all"), "value", "");
         for (ComparedTask task : comparison.tasks()) {
             html.element(
                     "option",
@@ -150,25 +150,25 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish wish) 
                     "value",
                     task.name(),
                     "selected",
-                    task.name().equals(wish.task()) ? "" : null);
+                    task.name().equals(options.task()) ? "" : null);
         }
         html.close("select").close("label");
-        html.element("button", words.say("filter.go"), "type", "submit").close("form");
+        html.element("button", words.translate("filter.go"), "type", "submit").close("form");
     }
 
     private void pages(int page, int pages, int questions) {
-        html.open("nav", "class", "pages", "aria-label", words.say("compare.pages"));
+        html.open("nav", "class", "pages", "aria-label", words.translate("compare.pages"));
         if (page > 1) {
-            html.element("a", words.say("pages.before"), "href", address(page - 1), "rel", "prev");
+            html.element("a", words.translate("pages.before"), "href", address(page - 1), "rel", "prev");
         }
-        html.element("span", words.say("compare.here", page, pages, Words.count(questions)));
+        html.element("span", words.translate("compare.here", page, pages, Words.count(questions)));
         if (page < pages) {
-            html.element("a", words.say("pages.next"), "href", address(page + 1), "rel", "next");
+            html.element("a", words.translate("pages.next"), "href", address(page + 1), "rel", "next");
         }
         html.close("nav");
     }
 
     private String address(int page) {
-        return path(job) + wish.onPage(page).query() + "#questions";
+        return path(job) + options.onPage(page).query() + "#questions";
     }
 }

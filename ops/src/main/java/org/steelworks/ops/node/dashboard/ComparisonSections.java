@@ -17,14 +17,14 @@ record ComparisonSections(Html html, Words words) {
     /** With more tasks than this, the groups are shown and their subjects are collapsed. */
     private static final int TASKS = 12;
     /** An answer with more characters than this is collapsed. */
-    private static final int SHORT = 400;
+    private static final int MAX_EXPANDED_CHARS = 400;
 
-    private static final int BEGINNING = 80;
-    private static final double RARE = 0.0001;
+    private static final int PREVIEW_CHARS = 80;
+    private static final double MIN_P_VALUE = 0.0001;
     private static final Pattern HAN = Pattern.compile("\\p{IsHan}");
 
     void tasks(Comparison comparison) {
-        new Sections(html, words).open("compared", words.say("compare.tasks"));
+        new Sections(html, words).open("compared", words.translate("compare.tasks"));
         List<ComparedTask> groups =
                 comparison.tasks().stream().filter(ComparedTask::group).toList();
         if (groups.isEmpty() || comparison.tasks().size() <= TASKS) {
@@ -33,16 +33,16 @@ record ComparisonSections(Html html, Words words) {
             List<ComparedTask> subjects =
                     comparison.tasks().stream().filter(task -> !task.group()).toList();
             table(groups);
-            html.open("details", "id", "subjects").element("summary", words.say("compare.subjects", subjects.size()));
+            html.open("details", "id", "subjects").element("summary", words.translate("compare.subjects", subjects.size()));
             table(subjects);
             html.close("details");
         }
-        html.element("p", words.say("compare.chance"), "class", "note");
+        html.element("p", words.translate("compare.chance"), "class", "note");
         if (!comparison.differences().isEmpty()) {
-            html.element("p", words.say("compare.unlike", texts(comparison.differences())), "class", "reason");
+            html.element("p", words.translate("compare.unlike", texts(comparison.differences())), "class", "reason");
         }
         for (Reason remark : comparison.remarks()) {
-            html.open("p", "class", "reason").piece(words.reason(remark)).close("p");
+            html.open("p", "class", "reason").raw(words.reason(remark)).close("p");
         }
         html.close("section");
     }
@@ -54,19 +54,19 @@ record ComparisonSections(Html html, Words words) {
     private void table(List<ComparedTask> tasks) {
         Table table = new Table(
                         html,
-                        words.say("compare.tasks"),
+                        words.translate("compare.tasks"),
                         List.of(
-                                words.say("col.task"),
-                                "#" + words.say("compare.first"),
-                                "#" + words.say("compare.second"),
-                                "#" + words.say("tile.questions"),
-                                "#" + words.say("outcome.both"),
-                                "#" + words.say("outcome.first"),
-                                "#" + words.say("outcome.second"),
-                                "#" + words.say("outcome.neither"),
+                                words.translate("col.task"),
+                                "#" + words.translate("compare.first"),
+                                "#" + words.translate("compare.second"),
+                                "#" + words.translate("tile.questions"),
+                                "#" + words.translate("outcome.both"),
+                                "#" + words.translate("outcome.first"),
+                                "#" + words.translate("outcome.second"),
+                                "#" + words.translate("outcome.neither"),
                                 "#p",
-                                "!" + words.say("compare.asked")),
-                        words.say("scores.none"))
+                                "!" + words.translate("compare.asked")),
+                        words.translate("scores.none"))
                 .labelled();
         for (ComparedTask task : tasks) {
             boolean counted = task.tally().questions() > 0;
@@ -80,8 +80,8 @@ record ComparisonSections(Html html, Words words) {
                     "#" + count(counted, task.tally().first()),
                     "#" + count(counted, task.tally().second()),
                     "#" + count(counted, task.tally().neither()),
-                    "#" + (counted ? Sections.text(chance(task.tally().chance())) : "–"),
-                    asked(task));
+                    "#" + (counted ? Sections.text(formatPValue(task.tally().pValue())) : "–"),
+                    setupDifferences(task));
         }
         table.end();
     }
@@ -91,22 +91,22 @@ record ComparisonSections(Html html, Words words) {
     }
 
     /** Formats a p-value. Very small values are shown as an upper bound instead of 0. */
-    static String chance(double chance) {
-        return (chance < RARE ? "< " : "") + String.format(Locale.ROOT, "%.4f", Math.max(RARE, chance));
+    static String formatPValue(double pValue) {
+        return (pValue < MIN_P_VALUE ? "< " : "") + String.format(Locale.ROOT, "%.4f", Math.max(MIN_P_VALUE, pValue));
     }
 
-    private String asked(ComparedTask task) {
+    private String setupDifferences(ComparedTask task) {
         List<String> parts = new ArrayList<>();
         if (task.askedAlike()) {
-            parts.add(Sections.text(words.say("compare.alike")));
+            parts.add(Sections.text(words.translate("compare.alike")));
         } else {
-            List<String> unlike = new ArrayList<>(
+            List<String> differences = new ArrayList<>(
                     task.differences().stream().map(Difference::text).toList());
             if (task.otherPrompts() > 0) {
-                unlike.add(words.say("compare.prompts", Words.count(task.otherPrompts())));
+                differences.add(words.translate("compare.prompts", Words.count(task.otherPrompts())));
             }
             parts.add(new Html()
-                    .element("strong", words.say("compare.otherwise", String.join(", ", unlike)))
+                    .element("strong", words.translate("compare.otherwise", String.join(", ", differences)))
                     .toString());
         }
         task.remarks().forEach(remark -> parts.add(words.reason(remark)));
@@ -116,9 +116,9 @@ record ComparisonSections(Html html, Words words) {
     /** Renders the headings of the two evaluations. The arguments are HTML and are not escaped. */
     void sides(String first, String second) {
         html.open("section", "id", "sides", "data-section", "").open("dl", "class", "answers panel");
-        html.open("div").element("dt", words.say("compare.first")).open("dd").piece(first);
+        html.open("div").element("dt", words.translate("compare.first")).open("dd").raw(first);
         html.close("dd").close("div");
-        html.open("div").element("dt", words.say("compare.second")).open("dd").piece(second);
+        html.open("div").element("dt", words.translate("compare.second")).open("dd").raw(second);
         html.close("dd").close("div").close("dl").close("section");
     }
 
@@ -133,18 +133,18 @@ record ComparisonSections(Html html, Words words) {
     }
 
     private void question(Question question, String id) {
-        html.open("li", "class", "panel").open("h3").piece(outcome(question.outcome()));
+        html.open("li", "class", "panel").open("h3").raw(outcome(question.outcome()));
         html.element("code", question.task()).close("h3");
-        said("p", question.text());
+        quotedText("p", question.text());
         if (!question.options().isEmpty()) {
             html.open("ul", "class", "options");
             for (int i = 0; i < question.options().size(); i++) {
-                said("li", option(question, letter(i)));
+                quotedText("li", option(question, letter(i)));
             }
             html.close("ul");
         }
         html.open("dl", "class", "answers").open("div");
-        html.element("dt", words.say("compare.right")).open("dd");
+        html.element("dt", words.translate("compare.right")).open("dd");
         text(id + "-right", option(question, question.right()));
         html.close("dd").close("div");
         answer(
@@ -167,22 +167,22 @@ record ComparisonSections(Html html, Words words) {
         return new Html()
                 .element(
                         "span",
-                        words.say("outcome." + outcome.name().toLowerCase(Locale.ROOT)),
+                        words.translate("outcome." + outcome.name().toLowerCase(Locale.ROOT)),
                         "class",
                         "badge " + tone)
                 .toString();
     }
 
-    private void answer(String id, String which, Question question, Question.Answer answer, boolean right) {
-        html.open("div").open("dt").text(words.say(which)).piece(words.verdict(right));
+    private void answer(String id, String labelKey, Question question, Question.Answer answer, boolean correct) {
+        html.open("div").open("dt").text(words.translate(labelKey)).raw(words.verdict(correct));
         html.close("dt").open("dd");
         text(id, option(question, answer.found()));
         if (answer.drawn()) {
-            html.element("p", words.say("compare.drawn"), "class", "note");
+            html.element("p", words.translate("compare.drawn"), "class", "note");
         } else if (!answer.rule().isEmpty()) {
             boolean chinese = language(answer.rule()).equals(Language.ZH.tag());
             html.open("p", "class", "note", "lang", chinese ? Language.ZH.tag() : null);
-            html.piece(chinese ? Sections.text(answer.rule()) : words.name("rule", answer.rule()))
+            html.raw(chinese ? Sections.text(answer.rule()) : words.name("rule", answer.rule()))
                     .close("p");
         }
         if (!answer.said().isEmpty() && !answer.said().equals(answer.found())) {
@@ -207,17 +207,17 @@ record ComparisonSections(Html html, Words words) {
 
     /** Renders a text. A long text is collapsed to a preview. */
     void text(String id, String text) {
-        if (text.length() <= SHORT) {
-            said("p", text.isEmpty() ? "–" : text);
+        if (text.length() <= MAX_EXPANDED_CHARS) {
+            quotedText("p", text.isEmpty() ? "–" : text);
             return;
         }
-        int end = text.offsetByCodePoints(0, BEGINNING);
+        int end = text.offsetByCodePoints(0, PREVIEW_CHARS);
         html.open("details", "id", id).element("summary", text.substring(0, end) + " …", "lang", language(text));
-        said("p", text);
+        quotedText("p", text);
         html.close("details");
     }
 
-    private void said(String tag, String text) {
+    private void quotedText(String tag, String text) {
         html.element(tag, text, "class", "said", "lang", language(text));
     }
 

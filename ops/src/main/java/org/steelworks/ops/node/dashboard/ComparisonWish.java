@@ -40,7 +40,7 @@ record ComparisonWish(String other, String task, Shown shown, int page) {
 
     /** Returns these options as a query string. */
     String query() {
-        return "?" + OTHER + "=" + encoded(other) + "&" + TASK + "=" + encoded(task) + "&" + SHOWN + "=" + shown.word()
+        return "?" + OTHER + "=" + encoded(other) + "&" + TASK + "=" + encoded(task) + "&" + SHOWN + "=" + shown.urlName()
                 + "&" + PAGE + "=" + page;
     }
 

@@ -13,7 +13,7 @@ import org.steelworks.eval.result.ResultFiles;
  * <p>Thread-safe. A caller that requests a comparison under construction waits for it.
  */
 final class Comparisons {
-    private static final int KEPT = 4;
+    private static final int CACHE_SIZE = 4;
 
     private static final class Slot {
         private Comparison comparison;
@@ -26,7 +26,7 @@ final class Comparisons {
         }
     }
 
-    private final Map<List<ResultFiles>, Slot> entries = new RecentMap<>(KEPT);
+    private final Map<List<ResultFiles>, Slot> entries = new RecentMap<>(CACHE_SIZE);
 
     /** Entries never become stale, because each evaluation writes its results under new file names. */
     Comparison of(ResultFiles first, ResultFiles second) throws IOException {

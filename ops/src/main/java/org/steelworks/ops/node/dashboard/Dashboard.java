@@ -58,7 +58,7 @@ import org.steelworks.ops.run.scores.ScoresFile;
 public final class Dashboard {
     private static final Logger LOG = LoggerFactory.getLogger(Dashboard.class);
 
-    private static final String POLICY =
+    private static final String CONTENT_SECURITY_POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
                     + " connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
@@ -101,8 +101,8 @@ public final class Dashboard {
                 Endpoint.get("/ui/runs/{id}/compare", Role.VIEWER, this::compare),
                 Endpoint.get("/ui/runs/{id}/samples", Role.SUBMITTER, call -> history.samples(call)
                         .thenApply(found -> page(call, 200, SamplesPage.render(Language.of(call), found)))),
-                Endpoint.get("/ui/login", null, call -> now(login(call, 200, "/", false))),
-                Endpoint.post("/ui/login", null, call -> now(enter(call))),
+                Endpoint.get("/ui/login", null, call -> completed(login(call, 200, "/", false))),
+                Endpoint.post("/ui/login", null, call -> completed(signIn(call))),
                 asset("steel.css", MediaTypes.TEXT_CSS.toContentType(HttpCharsets.UTF_8)),
                 asset(
                         "steel.js",
@@ -113,10 +113,10 @@ public final class Dashboard {
 
     private static Endpoint asset(String name, ContentType type) {
         byte[] bytes = Resources.bytes(Dashboard.class, name);
-        return Endpoint.get("/ui/" + name, null, call -> now(Answers.bytes(200, type, bytes)));
+        return Endpoint.get("/ui/" + name, null, call -> completed(Answers.bytes(200, type, bytes)));
     }
 
-    private static CompletionStage<HttpResponse> now(HttpResponse response) {
+    private static CompletionStage<HttpResponse> completed(HttpResponse response) {
         return CompletableFuture.completedFuture(response);
     }
 
@@ -141,31 +141,31 @@ public final class Dashboard {
         return page(call, status, LoginPage.render(Language.of(call), tokens.tokenFile(), next, refused));
     }
 
-    private HttpResponse enter(Call call) {
+    private HttpResponse signIn(Call call) {
         Map<String, String> form = form(call.body());
         String token = form.getOrDefault("token", "").strip();
         String next = form.getOrDefault("next", "/");
-        String safe = next.matches("/(ui/[a-z0-9/-]{1,100})?") ? next : "/";
+        String redirectPath = next.matches("/(ui/[a-z0-9/-]{1,100})?") ? next : "/";
         if (tokens.byToken(token).isEmpty()) {
-            return login(call, 401, safe, true);
+            return login(call, 401, redirectPath, true);
         }
         String cookie = Router.COOKIE + "=" + tokens.cookieFor(token) + "; Path=/; HttpOnly; SameSite=Strict"
                 + (tls ? "; Secure" : "");
         return HttpResponse.create()
                 .withStatus(303)
-                .addHeader(RawHeader.create("Location", safe))
+                .addHeader(RawHeader.create("Location", redirectPath))
                 .addHeader(RawHeader.create("Set-Cookie", cookie));
     }
 
     private static Map<String, String> form(byte[] body) {
         Map<String, String> fields = new HashMap<>();
         for (String pair : new String(body, StandardCharsets.UTF_8).split("&")) {
-            int cut = pair.indexOf('=');
-            if (cut > 0) {
+            int separator = pair.indexOf('=');
+            if (separator > 0) {
                 try {
                     fields.put(
-                            URLDecoder.decode(pair.substring(0, cut), StandardCharsets.UTF_8),
-                            URLDecoder.decode(pair.substring(cut + 1), StandardCharsets.UTF_8));
+                            URLDecoder.decode(pair.substring(0, separator), StandardCharsets.UTF_8),
+                            URLDecoder.decode(pair.substring(separator + 1), StandardCharsets.UTF_8));
                 } catch (IllegalArgumentException e) {
                     throw ErrorCode.MALFORMED.exception(
                             "the form is malformed: " + e.getMessage(), "Use the sign-in page");
@@ -195,10 +195,10 @@ public final class Dashboard {
         JobView job = find(snapshot, call);
         Language language = Language.of(call);
         List<RunEvent> events = RunEvents.of(job, snapshot);
-        PageRequest asked = new PageRequest(call.query());
+        PageRequest request = new PageRequest(call.query());
         return switch (RunKind.ofJob(job.kind())) {
-            case EVAL -> RunPage.evaluation(language, job, snapshot, events, scores(job), asked);
-            case VERIFY -> RunPage.verification(language, job, snapshot, events, verdicts(job), asked);
+            case EVAL -> RunPage.evaluation(language, job, snapshot, events, scores(job), request);
+            case VERIFY -> RunPage.verification(language, job, snapshot, events, verdicts(job), request);
             default ->
                 RunPage.render(
                         language,
@@ -208,7 +208,7 @@ public final class Dashboard {
                         events,
                         job.trains() ? List.of() : operators.of(job.id(), Path.of(job.dir())),
                         scoreCurves(job),
-                        asked,
+                        request,
                         completions(job, AnswersSection.Wish.of(call.query())),
                         families.tree(job, snapshot));
         };
@@ -227,11 +227,11 @@ public final class Dashboard {
                                         "the job " + job.id() + " neither trains nor evaluates a model",
                                         "Compare training jobs, or jobs of kind eval");
                             }
-                            ComparisonWish wish = ComparisonWish.of(call.query());
+                            ComparisonWish options = ComparisonWish.of(call.query());
                             return page(
                                     call,
                                     200,
-                                    ComparisonPage.render(Language.of(call), job, snapshot, wish, comparisons));
+                                    ComparisonPage.render(Language.of(call), job, snapshot, options, comparisons));
                         },
                         blocking);
     }
@@ -274,12 +274,12 @@ public final class Dashboard {
         return job.trains() ? read(job, List.of(), dir -> ScoreCurve.of(ScoresFile.read(dir))) : List.of();
     }
 
-    private static Completions completions(JobView job, AnswersSection.Wish wish) {
+    private static Completions completions(JobView job, AnswersSection.Wish options) {
         return job.trains()
                 ? read(
                         job,
                         Completions.NONE,
-                        dir -> Completions.read(dir, wish.step(), wish.verdict(), AnswersSection.MOST))
+                        dir -> Completions.read(dir, options.step(), options.verdict(), AnswersSection.MAX_ANSWERS))
                 : Completions.NONE;
     }
 
@@ -291,12 +291,12 @@ public final class Dashboard {
      * Reads from a job's folder. On failure, logs a warning and returns the fallback, so that the rest of the page is
      * still shown.
      */
-    private static <T> T read(JobView job, T otherwise, Reader<T> reader) {
+    private static <T> T read(JobView job, T fallback, Reader<T> reader) {
         try {
             return reader.read(Path.of(job.dir()));
         } catch (IOException e) {
             LOG.warn("A file of job {} is not shown on its page: {}", job.id(), e.toString());
-            return otherwise;
+            return fallback;
         }
     }
 
@@ -311,7 +311,7 @@ public final class Dashboard {
     private static HttpResponse page(Call call, int status, String html) {
         byte[] bytes = html.getBytes(StandardCharsets.UTF_8);
         HttpResponse response = Answers.bytes(status, ContentTypes.TEXT_HTML_UTF8, bytes)
-                .addHeader(RawHeader.create("Content-Security-Policy", POLICY))
+                .addHeader(RawHeader.create("Content-Security-Policy", CONTENT_SECURITY_POLICY))
                 .addHeader(RawHeader.create("X-Frame-Options", "DENY"));
         return call.query().containsKey("lang")
                 ? response.addHeader(RawHeader.create(

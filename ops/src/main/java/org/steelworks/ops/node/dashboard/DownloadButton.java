@@ -10,7 +10,7 @@ final class DownloadButton {
     /** A training job has a model while it runs. Other jobs have results once they have ended. */
     static void render(Html html, Words words, JobView job) {
         if (job.trains() ? job.step() > 0 : job.state().ended()) {
-            String label = words.say(job.trains() ? "action.download.model" : "action.download.results");
+            String label = words.translate(job.trains() ? "action.download.model" : "action.download.results");
             html.element("a", label, "href", "/ui/runs/" + job.id() + "/download", "class", "button");
         }
     }

@@ -32,29 +32,29 @@ record ForkTree(JobView job, Long step, List<ForkTree> children) {
         Map<String, JobView> byFolder = new HashMap<>();
         Map<JobId, JobView> parents = new HashMap<>();
         Map<JobId, List<JobView>> children = new HashMap<>();
-        for (JobView one : byAge) {
-            ForkSpec fork = forks.apply(one);
+        for (JobView candidate : byAge) {
+            ForkSpec fork = forks.apply(candidate);
             JobView parent = fork == null ? null : byFolder.get(fork.run());
             if (parent != null) {
-                parents.put(one.id(), parent);
-                children.computeIfAbsent(parent.id(), id -> new ArrayList<>()).add(one);
+                parents.put(candidate.id(), parent);
+                children.computeIfAbsent(parent.id(), id -> new ArrayList<>()).add(candidate);
             }
-            byFolder.put(one.dir(), one);
+            byFolder.put(candidate.dir(), candidate);
         }
         JobView root = job;
         while (parents.containsKey(root.id())) {
             root = parents.get(root.id());
         }
-        return below(root, children, forks);
+        return subtree(root, children, forks);
     }
 
-    private static ForkTree below(JobView job, Map<JobId, List<JobView>> children, Function<JobView, ForkSpec> forks) {
+    private static ForkTree subtree(JobView job, Map<JobId, List<JobView>> children, Function<JobView, ForkSpec> forks) {
         ForkSpec fork = forks.apply(job);
         return new ForkTree(
                 job,
                 fork == null ? null : fork.step(),
                 children.getOrDefault(job.id(), List.of()).stream()
-                        .map(child -> below(child, children, forks))
+                        .map(child -> subtree(child, children, forks))
                         .toList());
     }
 

@@ -11,10 +11,10 @@ import org.steelworks.ops.run.curves.LineChart;
 record ForksSection(Html html, Words words) {
 
     /** The maximum number of jobs in the drop-down list. */
-    private static final int CHOICES = 100;
+    private static final int MAX_JOB_CHOICES = 100;
 
-    void of(JobView job, ForkTree family, ClusterSnapshot snapshot) {
-        new Sections(html, words).open("forks", words.say("forks.title"));
+    void render(JobView job, ForkTree family, ClusterSnapshot snapshot) {
+        new Sections(html, words).open("forks", words.translate("forks.title"));
         if (!family.children().isEmpty() || family.step() != null) {
             tree(job, family);
         }
@@ -34,7 +34,7 @@ record ForksSection(Html html, Words words) {
                 .toList();
         if (!others.isEmpty()) {
             html.element(
-                    "a", words.say("forks.compare_all"), "href", RunsPage.path(current, others), "class", "button");
+                    "a", words.translate("forks.compare_all"), "href", RunsPage.path(current, others), "class", "button");
         }
         html.close("div");
     }
@@ -49,9 +49,9 @@ record ForksSection(Html html, Words words) {
                 "/ui/runs/" + job.id(),
                 "aria-current",
                 job.id().equals(current.id()) ? "page" : null);
-        html.piece(words.badge(job.state()));
-        String from = tree.step() == null ? "" : words.say("forks.from", Words.count(tree.step())) + " · ";
-        html.element("span", from + words.say("forks.now", Words.count(job.step())), "class", "note");
+        html.raw(words.badge(job.state()));
+        String from = tree.step() == null ? "" : words.translate("forks.from", Words.count(tree.step())) + " · ";
+        html.element("span", from + words.translate("forks.now", Words.count(job.step())), "class", "note");
         html.close("div");
         if (!tree.children().isEmpty()) {
             html.open("ul");
@@ -63,17 +63,17 @@ record ForksSection(Html html, Words words) {
 
     private void fork(JobView job) {
         html.open("p", "id", "fork", "class", "filter").open("span", "class", "action");
-        html.open("label").text(words.say("forks.at") + " ");
+        html.open("label").text(words.translate("forks.at") + " ");
         html.open("input", "type", "number", "name", "at", "min", "0", "required", "")
                 .close("label");
-        html.open("label").text(words.say("forks.set") + " ");
+        html.open("label").text(words.translate("forks.set") + " ");
         html.open("input", "type", "text", "name", "set", "class", "wide", "placeholder", "train.optimizer.lr=1e-4");
-        html.close("label").open("label").text(words.say("forks.skip") + " ");
+        html.close("label").open("label").text(words.translate("forks.skip") + " ");
         html.open("input", "type", "text", "name", "skip", "pattern", "[0-9, ]*")
                 .close("label");
         html.element(
                 "button",
-                words.say("forks.go"),
+                words.translate("forks.go"),
                 "type",
                 "button",
                 "data-method",
@@ -91,7 +91,7 @@ record ForksSection(Html html, Words words) {
         List<JobView> others = snapshot.jobs().stream()
                 .filter(other -> other.trains() && !other.id().equals(job.id()))
                 .sorted(Comparator.comparingLong(JobView::submittedMs).reversed())
-                .limit(CHOICES)
+                .limit(MAX_JOB_CHOICES)
                 .toList();
         if (others.isEmpty()) {
             return;
@@ -106,10 +106,10 @@ record ForksSection(Html html, Words words) {
                 "/ui/runs/" + job.id() + "/compare",
                 "method",
                 "get");
-        html.open("label").text(words.say("runs.with") + " ").open("select", "name", RunsPage.WITH);
+        html.open("label").text(words.translate("runs.with") + " ").open("select", "name", RunsPage.WITH);
         others.forEach(other -> html.element(
                 "option", RunsPage.label(other), "value", other.id().value()));
         html.close("select").close("label");
-        html.element("button", words.say("compare.go"), "type", "submit").close("form");
+        html.element("button", words.translate("compare.go"), "type", "submit").close("form");
     }
 }

@@ -27,7 +27,7 @@ final class Frame {
     }
 
     private String page(String title, boolean live, Consumer<Html> content) {
-        Html html = new Html().piece("<!doctype html>");
+        Html html = new Html().raw("<!doctype html>");
         html.open("html", "lang", language.tag()).open("head");
         html.open("meta", "charset", "utf-8");
         html.open("meta", "name", "viewport", "content", "width=device-width, initial-scale=1");
@@ -41,18 +41,18 @@ final class Frame {
                 "data-live",
                 live ? "on" : null,
                 "data-now",
-                words.say("age.now"),
+                words.translate("age.now"),
                 "data-no-token",
-                words.say("action.no_token"),
+                words.translate("action.no_token"),
                 "data-lost",
-                words.say("action.lost"),
+                words.translate("action.lost"),
                 "data-done",
-                words.say("action.done"));
-        html.element("a", words.say("nav.skip"), "href", "#main", "class", "skip");
+                words.translate("action.done"));
+        html.element("a", words.translate("nav.skip"), "href", "#main", "class", "skip");
         header(html, live);
         html.open("main", "id", "main");
         if (live) {
-            stale(html);
+            staleWarning(html);
         }
         content.accept(html);
         html.close("main");
@@ -64,15 +64,15 @@ final class Frame {
      * Renders a hidden warning that the page's script shows if the node stops responding, so that stale values are not
      * mistaken for current ones.
      */
-    private void stale(Html html) {
+    private void staleWarning(Html html) {
         html.open("div", "id", "stale", "class", "alarm urgent first", "role", "alert", "hidden", "");
         html.open("h2").element("span", "⚠", "class", "icon", "aria-hidden", "true");
-        html.text(words.say("stale.title")).close("h2");
+        html.text(words.translate("stale.title")).close("h2");
         html.open("p")
-                .element("strong", words.say("attention.do") + " ")
-                .text(words.say("stale.do"))
+                .element("strong", words.translate("attention.do") + " ")
+                .text(words.translate("stale.do"))
                 .close("p");
-        html.open("p", "class", "since").text(words.say("stale.since") + " ");
+        html.open("p", "class", "since").text(words.translate("stale.since") + " ");
         html.element("time", "", "data-age", "").close("p").close("div");
     }
 
@@ -81,21 +81,21 @@ final class Frame {
         html.open("img", "src", "/ui/icon.svg", "alt", "", "width", "26", "height", "26");
         html.element("span", "Steelworks").close("a");
         if (live) {
-            html.open("nav", "aria-label", words.say("nav.label"));
-            link(html, "/", words.say("nav.overview"));
-            link(html, "/ui/cluster", words.say("nav.cluster"));
+            html.open("nav", "aria-label", words.translate("nav.label"));
+            link(html, "/", words.translate("nav.overview"));
+            link(html, "/ui/cluster", words.translate("nav.cluster"));
             html.close("nav");
         }
         html.element("span", "", "class", "grow");
         if (live) {
-            html.open("span", "id", "link", "class", "link wait", "data-live-word", words.say("link.live"));
+            html.open("span", "id", "link", "class", "link wait", "data-live-word", words.translate("link.live"));
             html.element("span", "", "class", "dot", "aria-hidden", "true");
-            html.element("span", words.say("link.wait"), "class", "word", "data-wait", words.say("link.wait"));
+            html.element("span", words.translate("link.wait"), "class", "word", "data-wait", words.translate("link.wait"));
             html.close("span");
         }
         Language other = language.other();
-        String asked = path + (path.contains("?") ? "&" : "?") + "lang=" + other.tag();
-        html.element("a", other.ownName(), "href", asked, "lang", other.tag(), "class", "tongue");
+        String switchUrl = path + (path.contains("?") ? "&" : "?") + "lang=" + other.tag();
+        html.element("a", other.nativeName(), "href", switchUrl, "lang", other.tag(), "class", "tongue");
         html.close("header");
     }
 

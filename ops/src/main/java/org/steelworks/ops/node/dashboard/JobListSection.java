@@ -25,17 +25,17 @@ final class JobListSection {
      * @param text a substring of the job's id, name, kind or reason
      */
     record Wish(String state, String text, int page) {
-        static Wish of(PageRequest asked) {
-            return new Wish(asked.query().getOrDefault("state", ""), asked.text(), asked.page(PAGE));
+        static Wish of(PageRequest request) {
+            return new Wish(request.query().getOrDefault("state", ""), request.text(), request.page(PAGE));
         }
 
-        private boolean fits(JobView job) {
-            String wanted = text.toLowerCase(Locale.ROOT);
-            boolean named = wanted.isEmpty()
+        private boolean matches(JobView job) {
+            String searchText = text.toLowerCase(Locale.ROOT);
+            boolean textMatches = searchText.isEmpty()
                     || String.join("\n", job.id().value(), job.name(), job.kind(), job.reason())
                             .toLowerCase(Locale.ROOT)
-                            .contains(wanted);
-            return named && (state.isEmpty() || Group.of(job.state()).word().equals(state));
+                            .contains(searchText);
+            return textMatches && (state.isEmpty() || Group.of(job.state()).word().equals(state));
         }
     }
 
@@ -58,12 +58,12 @@ final class JobListSection {
     }
 
     /** @param all all jobs, in submission order */
-    static Page<JobView> of(List<JobView> all, Wish wish) {
+    static Page<JobView> of(List<JobView> all, Wish options) {
         List<JobView> active = new ArrayList<>();
         List<JobView> queued = new ArrayList<>();
         List<JobView> ended = new ArrayList<>();
         for (JobView job : all) {
-            if (wish.fits(job)) {
+            if (options.matches(job)) {
                 (job.state().active() ? active : job.state() == JobState.QUEUED ? queued : ended).add(job);
             }
         }
@@ -73,6 +73,6 @@ final class JobListSection {
         ended.sort(Comparator.comparingLong(JobView::changedMs).reversed());
         active.addAll(queued);
         active.addAll(ended);
-        return Page.of(active, wish.page(), Page.ROWS);
+        return Page.of(active, options.page(), Page.ROWS);
     }
 }

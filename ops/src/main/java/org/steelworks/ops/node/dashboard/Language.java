@@ -38,9 +38,9 @@ enum Language {
      * English.
      */
     static Language of(Call call) {
-        String wanted = call.query().getOrDefault("lang", call.cookie(COOKIE).orElse(""));
+        String requestedTag = call.query().getOrDefault("lang", call.cookie(COOKIE).orElse(""));
         for (Language language : values()) {
-            if (language.tag.equals(wanted)) {
+            if (language.tag.equals(requestedTag)) {
                 return language;
             }
         }
@@ -53,7 +53,7 @@ enum Language {
     }
 
     /** The language's native name. */
-    String ownName() {
+    String nativeName() {
         return name;
     }
 
@@ -68,17 +68,17 @@ enum Language {
     }
 
     /** Returns the translation of a key, with {@code {0}}, {@code {1}}, … filled in. */
-    String say(String key, Object... arguments) {
-        String words = this.words.getProperty(key);
-        if (words == null) {
+    String translate(String key, Object... arguments) {
+        String template = this.words.getProperty(key);
+        if (template == null) {
             throw new IllegalArgumentException("no words for '" + key + "' in " + tag);
         }
-        return arguments.length == 0 ? words : new MessageFormat(words, Locale.ROOT).format(arguments);
+        return arguments.length == 0 ? template : new MessageFormat(template, Locale.ROOT).format(arguments);
     }
 
     /** Translates a reason with its details. */
-    String say(Reason reason) {
-        return reason.render(code -> reasons.getProperty(code.key(), code.english()), say("reason.separator"));
+    String translate(Reason reason) {
+        return reason.render(code -> reasons.getProperty(code.key(), code.english()), translate("reason.separator"));
     }
 
     Set<String> keys() {

@@ -15,15 +15,15 @@ final class LoginPage {
      */
     static String render(Language language, Path tokenFile, String next, boolean refused) {
         Words words = new Words(language);
-        return new Frame(language, "/ui/login").plain(words.say("login.title"), html -> {
-            html.open("section", "class", "login panel").element("h1", words.say("login.title"));
-            html.element("p", words.say("login.how"), "class", "note");
+        return new Frame(language, "/ui/login").plain(words.translate("login.title"), html -> {
+            html.open("section", "class", "login panel").element("h1", words.translate("login.title"));
+            html.element("p", words.translate("login.how"), "class", "note");
             html.open("pre")
                     .element("code", "cat " + tokenFile.toAbsolutePath())
                     .close("pre");
             html.open("form", "method", "post", "action", "/ui/login", "id", "login");
             html.open("input", "type", "hidden", "name", "next", "value", next);
-            html.element("label", words.say("login.label"), "for", "token");
+            html.element("label", words.translate("login.label"), "for", "token");
             html.open(
                     "input",
                     "type",
@@ -41,9 +41,9 @@ final class LoginPage {
                     "data-refused",
                     refused ? "" : null);
             if (refused) {
-                html.element("p", words.say("login.refused"), "id", "refused", "class", "reason bad", "role", "alert");
+                html.element("p", words.translate("login.refused"), "id", "refused", "class", "reason bad", "role", "alert");
             }
-            html.element("button", words.say("login.enter"), "type", "submit")
+            html.element("button", words.translate("login.enter"), "type", "submit")
                     .close("form")
                     .close("section");
         });

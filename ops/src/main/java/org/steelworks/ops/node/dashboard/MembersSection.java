@@ -20,45 +20,45 @@ import org.steelworks.ops.platform.machine.NodeFigures;
 /** The table of cluster members with their resource usage. */
 record MembersSection(Html html, Words words, Sections sections) {
     /** A node with more GPUs than this gets one combined meter, to keep its row short. */
-    private static final int DEVICES = 2;
+    private static final int MAX_SEPARATE_DEVICES = 2;
 
     /** Renders one page of the table, with pagination links. */
-    void show(ClusterSnapshot snapshot, PageRequest asked) {
+    void render(ClusterSnapshot snapshot, PageRequest request) {
         Map<String, NodeFigures> figures = new HashMap<>();
         snapshot.nodes().forEach(node -> figures.put(node.node(), node));
         Map<String, Boolean> drained = new HashMap<>();
         snapshot.workers()
                 .forEach(worker -> drained.merge(
-                        worker.node(), worker.state() == WorkerView.State.DRAINED, (one, other) -> one || other));
+                        worker.node(), worker.state() == WorkerView.State.DRAINED, (left, right) -> left || right));
         Map<String, Integer> workers = new HashMap<>();
         snapshot.workers().forEach(worker -> workers.merge(worker.node(), 1, Integer::sum));
         Set<String> missing = snapshot.missing().stream().map(KnownNode::name).collect(Collectors.toSet());
         Set<String> otherBuilds = BuildRule.others(snapshot.members(), snapshot.nodes());
-        Page<ClusterView.Member> page = asked.cut(
+        Page<ClusterView.Member> page = request.filterAndPage(
                 "members",
                 withMissing(snapshot),
                 member -> Stream.of(member.node(), member.address(), String.join(" ", member.roles())),
                 member -> NeedsALook.member(member)
                         || otherBuilds.contains(member.node())
                         || drained.getOrDefault(member.node(), false));
-        html.open("section", "id", "members", "data-section", "").element("h2", words.say("members.title"));
+        html.open("section", "id", "members", "data-section", "").element("h2", words.translate("members.title"));
         Table table = new Table(
                 html,
-                words.say("members.caption"),
+                words.translate("members.caption"),
                 List.of(
-                        words.say("col.node"),
-                        words.say("col.status"),
-                        words.say("col.action"),
-                        "#" + words.say("col.workers"),
-                        words.say("col.processor"),
-                        words.say("col.memory"),
-                        words.say("col.disk"),
-                        words.say("col.devices"),
-                        words.say("col.read"),
-                        words.say("col.build"),
-                        words.say("col.roles"),
-                        words.say("col.address")),
-                sections.none(asked, "members.none"));
+                        words.translate("col.node"),
+                        words.translate("col.status"),
+                        words.translate("col.action"),
+                        "#" + words.translate("col.workers"),
+                        words.translate("col.processor"),
+                        words.translate("col.memory"),
+                        words.translate("col.disk"),
+                        words.translate("col.devices"),
+                        words.translate("col.read"),
+                        words.translate("col.build"),
+                        words.translate("col.roles"),
+                        words.translate("col.address")),
+                sections.emptyText(request, "members.none"));
         for (ClusterView.Member member : page.rows()) {
             NodeFigures node = figures.get(member.node());
             table.row(
@@ -75,10 +75,10 @@ record MembersSection(Html html, Words words, Sections sections) {
                     "#" + workers.getOrDefault(member.node(), 0),
                     node == null || node.busy() == null
                             ? "–"
-                            : Words.busy(node.busy(), words.say("node.cores", percent(node.busy()), node.cores())),
+                            : Words.utilizationMeter(node.busy(), words.translate("node.cores", percent(node.busy()), node.cores())),
                     node == null || node.memoryTotal() == 0
                             ? "–"
-                            : full(node.memoryTotal() - node.memoryFree(), node.memoryTotal(), ""),
+                            : usageMeter(node.memoryTotal() - node.memoryFree(), node.memoryTotal(), ""),
                     node == null ? "–" : disks(node),
                     node == null || node.devices().isEmpty() ? "–" : devices(node),
                     node == null ? "–" : words.age(node.atMs()),
@@ -91,7 +91,7 @@ record MembersSection(Html html, Words words, Sections sections) {
                             .toString());
         }
         table.end();
-        sections.pages(page, "members", "members", asked);
+        sections.pages(page, "members", "members", request);
         html.close("section");
     }
 
@@ -109,18 +109,18 @@ record MembersSection(Html html, Words words, Sections sections) {
                 .toList();
     }
 
-    private static String percent(double share) {
-        return Math.round(100 * share) + " %";
+    private static String percent(double fraction) {
+        return Math.round(100 * fraction) + " %";
     }
 
-    private static String full(long used, long total, String of) {
-        return Words.full((double) used / total, of + ByteSize.text(used) + " / " + ByteSize.text(total));
+    private static String usageMeter(long used, long total, String prefix) {
+        return Words.capacityMeter((double) used / total, prefix + ByteSize.text(used) + " / " + ByteSize.text(total));
     }
 
     private static String disks(NodeFigures node) {
-        StringBuilder all = new StringBuilder();
-        node.disks().forEach(disk -> all.append(full(disk.total() - disk.free(), disk.total(), disk.path() + " ")));
-        return all.isEmpty() ? "–" : column(all);
+        StringBuilder meters = new StringBuilder();
+        node.disks().forEach(disk -> meters.append(usageMeter(disk.total() - disk.free(), disk.total(), disk.path() + " ")));
+        return meters.isEmpty() ? "–" : column(meters);
     }
 
     private static String column(CharSequence meters) {
@@ -128,30 +128,30 @@ record MembersSection(Html html, Words words, Sections sections) {
     }
 
     private String devices(NodeFigures node) {
-        if (node.devices().size() > DEVICES) {
-            return together(node.devices());
+        if (node.devices().size() > MAX_SEPARATE_DEVICES) {
+            return combinedMeter(node.devices());
         }
-        StringBuilder all = new StringBuilder();
+        StringBuilder meters = new StringBuilder();
         for (NodeFigures.Device device : node.devices()) {
-            all.append(Words.busy(
+            meters.append(Words.utilizationMeter(
                     device.busy(),
                     device.name() + " " + percent(device.busy()) + ", " + ByteSize.text(device.memoryUsed()) + " / "
                             + ByteSize.text(device.memoryTotal())));
         }
-        return column(all);
+        return column(meters);
     }
 
     /**
      * Combines several GPUs in one meter. It shows the minimum and maximum utilization, so an idle GPU remains visible.
      */
-    private String together(List<NodeFigures.Device> devices) {
+    private String combinedMeter(List<NodeFigures.Device> devices) {
         DoubleSummaryStatistics busy =
                 devices.stream().mapToDouble(NodeFigures.Device::busy).summaryStatistics();
         long used = devices.stream().mapToLong(NodeFigures.Device::memoryUsed).sum();
         long total = devices.stream().mapToLong(NodeFigures.Device::memoryTotal).sum();
-        return Words.busy(
+        return Words.utilizationMeter(
                 busy.getAverage(),
-                words.say("node.devices", devices.size(), Math.round(100 * busy.getMin()), percent(busy.getMax()))
+                words.translate("node.devices", devices.size(), Math.round(100 * busy.getMin()), percent(busy.getMax()))
                         + ", " + ByteSize.text(used) + " / " + ByteSize.text(total));
     }
 }

@@ -31,7 +31,7 @@ final class OperatorTables {
     synchronized List<OperatorCounts.Count> of(JobId job, Path dir) {
         JobCounts counts = jobs.computeIfAbsent(job, id -> new JobCounts(dir));
         try {
-            counts.last = counts.reader.now();
+            counts.last = counts.reader.current();
             counts.failure = "";
         } catch (IOException e) {
             if (!counts.failure.equals(e.toString())) {

@@ -9,22 +9,22 @@ import org.steelworks.ops.node.status.WorkerView;
 
 /** The home page: alerts, jobs, workers and recent events. */
 final class OverviewPage {
-    private static final int WORKERS = 10;
-    private static final int EVENTS = 12;
+    private static final int MAX_WORKERS = 10;
+    private static final int MAX_EVENTS = 12;
 
     private OverviewPage() {}
 
-    static String render(Language language, ClusterSnapshot snapshot, PageRequest asked) {
+    static String render(Language language, ClusterSnapshot snapshot, PageRequest request) {
         Words words = new Words(language);
-        return new Frame(language, "/").live(words.say("overview.title"), html -> {
-            html.element("h1", words.say("overview.title"));
+        return new Frame(language, "/").live(words.translate("overview.title"), html -> {
+            html.element("h1", words.translate("overview.title"));
             new AttentionSection(html, words, snapshot).all();
             Sections sections = new Sections(html, words);
             tiles(html, sections, words, snapshot);
-            sections.filter(JobListSection.Wish.of(asked));
-            sections.jobs(snapshot, asked);
-            sections.glance(snapshot.workers(), WORKERS);
-            sections.events(snapshot.events(), EVENTS, true, asked);
+            sections.filter(JobListSection.Wish.of(request));
+            sections.jobs(snapshot, request);
+            sections.workerSummary(snapshot.workers(), MAX_WORKERS);
+            sections.events(snapshot.events(), MAX_EVENTS, true, request);
         });
     }
 
@@ -42,26 +42,26 @@ final class OverviewPage {
         List<RunEvent> recoveries = snapshot.events().stream()
                 .filter(event -> event.recoverySeconds() != null)
                 .toList();
-        String last =
+        String lastRecovery =
                 recoveries.isEmpty() ? "–" : Words.number(recoveries.get(0).recoverySeconds(), 2) + " s";
-        String first = snapshot.attentions().isEmpty()
+        String topAlert = snapshot.alerts().isEmpty()
                 ? ""
-                : words.attention().sentence(snapshot.attentions().get(0)) + ". ";
+                : words.attention().sentence(snapshot.alerts().get(0)) + ". ";
         String summary =
-                first + words.say("overview.summary", busy, snapshot.workers().size(), lost, running, queued);
+                topAlert + words.translate("overview.summary", busy, snapshot.workers().size(), lost, running, queued);
         html.open("section", "id", "tiles", "data-section", "", "data-announce", summary);
-        html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        html.element("h2", words.translate("overview.now"), "class", "quiet").open("dl", "class", "tiles");
         int missing = snapshot.missing().size();
         sections.tile(
-                words.say("tile.members"),
+                words.translate("tile.members"),
                 up + " / " + (snapshot.members().size() + missing),
-                missing == 0 ? words.say("tile.members.under") : words.say("tile.members.missing", missing));
+                missing == 0 ? words.translate("tile.members.under") : words.translate("tile.members.missing", missing));
         sections.tile(
-                words.say("tile.workers"),
+                words.translate("tile.workers"),
                 Words.count(busy) + " / " + Words.count(snapshot.workers().size()),
-                lost == 0 ? words.say("tile.workers.under") : words.say("tile.workers.lost", lost));
-        sections.tile(words.say("tile.jobs"), Long.toString(running), words.say("tile.jobs.under", queued));
-        sections.tile(words.say("tile.recovery"), last, words.say("tile.recovery.under", recoveries.size()));
+                lost == 0 ? words.translate("tile.workers.under") : words.translate("tile.workers.lost", lost));
+        sections.tile(words.translate("tile.jobs"), Long.toString(running), words.translate("tile.jobs.under", queued));
+        sections.tile(words.translate("tile.recovery"), lastRecovery, words.translate("tile.recovery.under", recoveries.size()));
         html.close("dl").close("section");
     }
 

@@ -13,11 +13,11 @@ record Page<T>(List<T> rows, int number, int pages, int all) {
     /** Rows per page: about a screen and a half, and few enough to render twice a second. */
     static final int ROWS = 25;
 
-    /** Returns the requested page, or the last page if {@code asked} is too large. */
-    static <T> Page<T> of(List<T> all, int asked, int rows) {
-        int pages = Math.max(1, (all.size() + rows - 1) / rows);
-        int number = Math.min(asked, pages);
-        List<T> shown = all.subList((number - 1) * rows, Math.min(all.size(), number * rows));
-        return new Page<>(List.copyOf(shown), number, pages, all.size());
+    /** Returns the requested page, or the last page if {@code requestedPage} is too large. */
+    static <T> Page<T> of(List<T> allRows, int requestedPage, int pageSize) {
+        int pages = Math.max(1, (allRows.size() + pageSize - 1) / pageSize);
+        int number = Math.min(requestedPage, pages);
+        List<T> shown = allRows.subList((number - 1) * pageSize, Math.min(allRows.size(), number * pageSize));
+        return new Page<>(List.copyOf(shown), number, pages, allRows.size());
     }
 }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * The query parameters of a page: a search text, and the page number of each long table. Invalid values are ignored.
  */
 record PageRequest(Map<String, String> query) {
-    static final PageRequest NOTHING = new PageRequest(Map.of());
+    static final PageRequest EMPTY = new PageRequest(Map.of());
 
     /** The search text, or empty to show all rows. */
     String text() {
@@ -31,21 +31,21 @@ record PageRequest(Map<String, String> query) {
     /**
      * Filters rows by the search text, and returns the requested page.
      *
-     * @param words returns a row's searchable strings, which may include nulls
-     * @param first selects the rows to list first if there is more than one page
+     * @param searchFields returns a row's searchable strings, which may include nulls
+     * @param prioritized selects the rows to list first if there is more than one page
      */
-    <T> Page<T> cut(String table, List<T> all, Function<T, Stream<String>> words, Predicate<T> first) {
-        String wanted = text().toLowerCase(Locale.ROOT);
-        List<T> fitting = all.stream()
-                .filter(one -> words.apply(one)
+    <T> Page<T> filterAndPage(String table, List<T> rows, Function<T, Stream<String>> searchFields, Predicate<T> prioritized) {
+        String searchText = text().toLowerCase(Locale.ROOT);
+        List<T> matching = rows.stream()
+                .filter(row -> searchFields.apply(row)
                         .anyMatch(word ->
-                                word != null && word.toLowerCase(Locale.ROOT).contains(wanted)))
+                                word != null && word.toLowerCase(Locale.ROOT).contains(searchText)))
                 .toList();
         return Page.of(
-                fitting.size() <= Page.ROWS
-                        ? fitting
-                        : fitting.stream()
-                                .sorted(Comparator.comparing(one -> !first.test(one)))
+                matching.size() <= Page.ROWS
+                        ? matching
+                        : matching.stream()
+                                .sorted(Comparator.comparing(row -> !prioritized.test(row)))
                                 .toList(),
                 page(table),
                 Page.ROWS);

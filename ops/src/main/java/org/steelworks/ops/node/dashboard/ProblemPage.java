@@ -16,13 +16,13 @@ final class ProblemPage {
      */
     static String render(Language language, String path, Problem problem, String requestId) {
         Words words = new Words(language);
-        String title = words.say(problem.status() == NOT_FOUND ? "problem.missing" : "problem.failed");
+        String title = words.translate(problem.status() == NOT_FOUND ? "problem.missing" : "problem.failed");
         return new Frame(language, path).plain(title, html -> {
             html.open("section", "class", "login panel").element("h1", title);
             html.element("p", problem.detail(), "class", "reason bad");
             html.element("p", problem.hint());
-            html.element("p", words.say("problem.id", problem.code(), requestId), "class", "note");
-            html.open("p").element("a", words.say("problem.back"), "href", "/").close("p");
+            html.element("p", words.translate("problem.id", problem.code(), requestId), "class", "note");
+            html.open("p").element("a", words.translate("problem.back"), "href", "/").close("p");
             html.close("section");
         });
     }

@@ -58,8 +58,8 @@ final class RunEvents {
             List<RunEvent> events = new ArrayList<>();
             String[] lines = text.split("\n");
             // The first line is partial if reading began in mid-file, and the last may still be being written.
-            int whole = text.endsWith("\n") ? lines.length : lines.length - 1;
-            for (int i = start > 0 ? 1 : 0; i < whole; i++) {
+            int completeLines = text.endsWith("\n") ? lines.length : lines.length - 1;
+            for (int i = start > 0 ? 1 : 0; i < completeLines; i++) {
                 RunEvent event = parse(lines[i], job);
                 if (event != null) {
                     events.add(event);

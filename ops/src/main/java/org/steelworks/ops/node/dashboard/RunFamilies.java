@@ -22,16 +22,16 @@ import org.steelworks.ops.run.history.RunComparison;
 final class RunFamilies {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunFamilies.class);
-    private static final int KEPT_JOBS = 10_000;
-    private static final int KEPT_COMPARISONS = 16;
+    private static final int MAX_CACHED_JOBS = 10_000;
+    private static final int MAX_CACHED_COMPARISONS = 16;
 
     /** A comparison reads whole ledgers, so it stays cached for this multiple of the time that it took. */
-    private static final int REST = 20;
+    private static final int TTL_FACTOR = 20;
 
     private record Compared(RunComparison comparison, long validUntilNs) {}
 
-    private final Map<JobId, Optional<ForkSpec>> forks = new RecentMap<>(KEPT_JOBS);
-    private final Map<List<Path>, Compared> comparisons = new RecentMap<>(KEPT_COMPARISONS);
+    private final Map<JobId, Optional<ForkSpec>> forks = new RecentMap<>(MAX_CACHED_JOBS);
+    private final Map<List<Path>, Compared> comparisons = new RecentMap<>(MAX_CACHED_COMPARISONS);
 
     ForkTree tree(JobView job, ClusterSnapshot snapshot) {
         return ForkTree.of(job, snapshot.jobs(), this::fork);
@@ -62,14 +62,14 @@ final class RunFamilies {
     RunComparison compare(List<JobView> jobs) throws IOException {
         List<Path> runs = jobs.stream().map(job -> Path.of(job.dir())).toList();
         synchronized (comparisons) {
-            Compared known = comparisons.get(runs);
-            long beganNs = System.nanoTime();
-            if (known == null || beganNs - known.validUntilNs() > 0) {
+            Compared cached = comparisons.get(runs);
+            long startNs = System.nanoTime();
+            if (cached == null || startNs - cached.validUntilNs() > 0) {
                 RunComparison comparison = RunComparison.of(runs);
-                known = new Compared(comparison, System.nanoTime() + REST * (System.nanoTime() - beganNs));
-                comparisons.put(runs, known);
+                cached = new Compared(comparison, System.nanoTime() + TTL_FACTOR * (System.nanoTime() - startNs));
+                comparisons.put(runs, cached);
             }
-            return known.comparison();
+            return cached.comparison();
         }
     }
 }

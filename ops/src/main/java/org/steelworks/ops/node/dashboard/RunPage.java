@@ -22,11 +22,11 @@ import org.steelworks.ops.run.scores.ScoreCurve;
 
 /** The page of one job: progress, curves, generations and recoveries, workers and events. */
 final class RunPage {
-    private static final int TURNS_SHOWN = 50;
+    private static final int MAX_TIMELINE_EVENTS = 50;
     private static final int TABLE_ROWS = 40;
 
     /** The event types that cause or mark a new generation. */
-    private static final Set<String> TURNS = Set.of(
+    private static final Set<String> TIMELINE_TYPES = Set.of(
             "joined",
             "lost",
             "expelled",
@@ -73,7 +73,7 @@ final class RunPage {
      * @param events the run's events, newest first
      * @param operators the operator counts of a preprocessing job
      * @param scores the evaluation scores of the run's checkpoints
-     * @param answers the GRPO completions, filtered as {@code asked} specifies
+     * @param answers the GRPO completions, filtered as {@code request} specifies
      */
     static String render(
             Language language,
@@ -83,36 +83,36 @@ final class RunPage {
             List<RunEvent> events,
             List<OperatorCounts.Count> operators,
             List<ScoreCurve> scores,
-            PageRequest asked,
+            PageRequest request,
             Completions answers,
             ForkTree family) {
         Words words = new Words(language);
         String path = "/ui/runs/" + job.id();
         return new Frame(language, path).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, points, events, html);
-            new AttentionSection(html, words, snapshot).of(job);
+            new AttentionSection(html, words, snapshot).renderForJob(job);
             page.head();
             if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
                 page.sections.stages(snapshot, job);
-                page.sections.events(events, Page.ROWS, false, asked);
+                page.sections.events(events, Page.ROWS, false, request);
                 return;
             }
             if (!job.trains()) {
-                page.cleaning();
+                page.preprocessingTiles();
                 page.operators(operators);
-                page.sections.events(events, Page.ROWS, false, asked);
+                page.sections.events(events, Page.ROWS, false, request);
                 return;
             }
             page.tiles();
             page.charts(scores);
-            new AnswersSection(html, words).of(job.id(), AnswersSection.Wish.of(asked.query()), answers);
-            new ForksSection(html, words).of(job, family, snapshot);
+            new AnswersSection(html, words).of(job.id(), AnswersSection.Wish.of(request.query()), answers);
+            new ForksSection(html, words).render(job, family, snapshot);
             page.timeline();
             List<WorkerView> workers = snapshot.workers().stream()
                     .filter(worker -> job.id().value().equals(worker.job()))
                     .toList();
-            page.sections.workers(workers, asked);
-            page.sections.events(events, Page.ROWS, false, asked);
+            page.sections.workers(workers, request);
+            page.sections.events(events, Page.ROWS, false, request);
         });
     }
 
@@ -127,16 +127,16 @@ final class RunPage {
             ClusterSnapshot snapshot,
             List<RunEvent> events,
             Map<String, Map<String, Double>> scores,
-            PageRequest asked) {
+            PageRequest request) {
         Words words = new Words(language);
         return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
-            new AttentionSection(html, words, snapshot).of(job);
+            new AttentionSection(html, words, snapshot).renderForJob(job);
             page.head();
-            page.howFar("tile.questions", "tile.units.under");
+            page.progressTiles("tile.questions", "tile.units.under");
             page.scores(scores);
-            ComparisonPage.choice(html, words, job, snapshot, "");
-            page.sections.events(events, Page.ROWS, false, asked);
+            ComparisonPage.renderJobPicker(html, words, job, snapshot, "");
+            page.sections.events(events, Page.ROWS, false, request);
         });
     }
 
@@ -151,53 +151,53 @@ final class RunPage {
             ClusterSnapshot snapshot,
             List<RunEvent> events,
             List<VerifiedPart> verdicts,
-            PageRequest asked) {
+            PageRequest request) {
         Words words = new Words(language);
         return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
-            new AttentionSection(html, words, snapshot).of(job);
+            new AttentionSection(html, words, snapshot).renderForJob(job);
             page.head();
-            page.howFar("tile.step", "tile.step.under");
+            page.progressTiles("tile.step", "tile.step.under");
             page.verdicts(verdicts);
-            page.sections.events(events, Page.ROWS, false, asked);
+            page.sections.events(events, Page.ROWS, false, request);
         });
     }
 
     /** Renders the tiles for progress and remaining time. */
-    private void howFar(String what, String under) {
+    private void progressTiles(String labelKey, String captionKey) {
         html.open("section", "id", "tiles", "data-section", "");
-        html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
-        sections.tile(words.say(what), Words.count(job.step()), words.say(under, Words.count(job.steps())));
-        sections.tile(words.say("tile.left"), Sections.left(snapshot, job), words.say("tile.left.under"));
+        html.element("h2", words.translate("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        sections.tile(words.translate(labelKey), Words.count(job.step()), words.translate(captionKey, Words.count(job.steps())));
+        sections.tile(words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
         html.close("dl").close("section");
     }
 
     private void verdicts(List<VerifiedPart> verdicts) {
-        sections.open("verdicts", words.say("verdicts.title"));
+        sections.open("verdicts", words.translate("verdicts.title"));
         Table table = new Table(
                 html,
-                words.say("verdicts.title"),
-                List.of(words.say("verdicts.steps"), words.say("verdicts.base"), words.say("verdicts.verdict")),
-                words.say("verdicts.none"));
+                words.translate("verdicts.title"),
+                List.of(words.translate("verdicts.steps"), words.translate("verdicts.base"), words.translate("verdicts.verdict")),
+                words.translate("verdicts.none"));
         for (VerifiedPart part : verdicts) {
-            String said = words.say(part.base() == null ? "verdicts.passed_over" : "verdicts.repeat");
+            String verdictText = words.translate(part.base() == null ? "verdicts.passed_over" : "verdicts.repeat");
             table.row(
                     Long.toString(part.from()),
                     Sections.text(Words.count(part.from()) + " – " + Words.count(part.to())),
                     Sections.text(part.base() == null ? "–" : Words.count(part.base())),
-                    part.cause() == null ? Sections.text(said) : words.reason(part.cause()));
+                    part.cause() == null ? Sections.text(verdictText) : words.reason(part.cause()));
         }
         table.end();
         html.close("section");
     }
 
     private void scores(Map<String, Map<String, Double>> scores) {
-        sections.open("scores", words.say("scores.title"));
+        sections.open("scores", words.translate("scores.title"));
         Table table = new Table(
                 html,
-                words.say("scores.title"),
-                List.of(words.say("col.task"), words.say("col.metric"), "#" + words.say("col.score")),
-                words.say("scores.none"));
+                words.translate("scores.title"),
+                List.of(words.translate("col.task"), words.translate("col.metric"), "#" + words.translate("col.score")),
+                words.translate("scores.none"));
         scores.forEach((task, metrics) -> metrics.forEach((metric, value) -> table.row(
                 task + " " + metric, Sections.text(task), Sections.text(metric), "#" + Words.number(value, 4))));
         table.end();
@@ -209,23 +209,23 @@ final class RunPage {
         html.open("h1")
                 .text(job.name())
                 .text(" ")
-                .piece(words.badge(job.state()))
+                .raw(words.badge(job.state()))
                 .close("h1");
         html.open("p", "class", "note");
         html.element("code", job.id().value()).text(" · " + job.kind() + " · ");
         html.element("code", job.dir());
         if (job.owner() != null) {
-            html.text(" · " + words.say("run.owner", job.owner().name()));
+            html.text(" · " + words.translate("run.owner", job.owner().name()));
         }
         html.close("p");
         if (!job.reason().isEmpty()) {
             html.open("div", "class", job.state() == JobState.FAILED ? "reason bad" : "reason")
-                    .piece(words.reason(job.cause()))
+                    .raw(words.reason(job.cause()))
                     .close("div");
         }
         html.open("p", "class", "actions");
         actions();
-        html.element("a", words.say("action.log"), "href", path() + "/logs", "class", "button");
+        html.element("a", words.translate("action.log"), "href", path() + "/logs", "class", "button");
         DownloadButton.render(html, words, job);
         html.close("p").close("section");
     }
@@ -233,21 +233,21 @@ final class RunPage {
     private void actions() {
         JobState state = job.state();
         if (state == JobState.QUEUED || (state.active() && state != JobState.STOPPING)) {
-            Action.post(path() + "/stop", null, words.say("action.stop"), words.say("action.stop.sure"))
+            Action.post(path() + "/stop", null, words.translate("action.stop"), words.translate("action.stop.sure"))
                     .render(html);
             if (job.trains()) {
-                number("scale", "workers", words.say("action.scale"), words.say("col.workers"), job.workers());
+                numericAction("scale", "workers", words.translate("action.scale"), words.translate("col.workers"), job.workers());
             }
-            number("priority", "priority", words.say("action.priority"), words.say("col.priority"), job.priority());
+            numericAction("priority", "priority", words.translate("action.priority"), words.translate("col.priority"), job.priority());
         } else if (state == JobState.STOPPED || state == JobState.FAILED) {
-            Action.post(path() + "/resume", null, words.say("action.resume"), null)
+            Action.post(path() + "/resume", null, words.translate("action.resume"), null)
                     .render(html);
             if (job.trains()) {
                 Action.post(
                                 path() + "/resume",
                                 "{\"new_chapter\":true}",
-                                words.say("action.chapter"),
-                                words.say("action.chapter.sure"))
+                                words.translate("action.chapter"),
+                                words.translate("action.chapter.sure"))
                         .render(html);
             }
         }
@@ -256,15 +256,15 @@ final class RunPage {
                             "DELETE",
                             path(),
                             null,
-                            words.say("action.delete"),
-                            words.say("action.delete.sure", job.id().value()),
+                            words.translate("action.delete"),
+                            words.translate("action.delete.sure", job.id().value()),
                             null,
                             0)
                     .render(html);
         }
     }
 
-    private void number(String verb, String name, String label, String field, int value) {
+    private void numericAction(String verb, String name, String label, String field, int value) {
         new Action(
                         "POST",
                         path() + "/" + verb,
@@ -289,70 +289,70 @@ final class RunPage {
         List<RunEvent> recoveries =
                 events.stream().filter(event -> event.recoverySeconds() != null).toList();
         html.open("section", "id", "tiles", "data-section", "");
-        html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        html.element("h2", words.translate("overview.now"), "class", "quiet").open("dl", "class", "tiles");
         sections.tile(
-                words.say("tile.step"),
+                words.translate("tile.step"),
                 Words.count(job.step()),
-                words.say("tile.step.under", Words.count(job.steps())));
-        sections.tile(words.say("tile.left"), Sections.left(snapshot, job), words.say("tile.left.under"));
-        sections.tile(words.say("tile.loss"), Words.number(loss, 4), words.say("tile.loss.under"));
-        sections.tile(words.say("tile.rate"), Words.number(rate, 0), words.say("tile.rate.under"));
-        sections.tile(words.say("tile.workers"), Integer.toString(job.workers()), words.say("tile.run_workers.under"));
+                words.translate("tile.step.under", Words.count(job.steps())));
+        sections.tile(words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
+        sections.tile(words.translate("tile.loss"), Words.number(loss, 4), words.translate("tile.loss.under"));
+        sections.tile(words.translate("tile.rate"), Words.number(rate, 0), words.translate("tile.rate.under"));
+        sections.tile(words.translate("tile.workers"), Integer.toString(job.workers()), words.translate("tile.run_workers.under"));
         sections.tile(
-                words.say("tile.generation"), Long.toString(job.generation()), words.say("tile.generation.under"));
+                words.translate("tile.generation"), Long.toString(job.generation()), words.translate("tile.generation.under"));
         sections.tile(
-                words.say("tile.recovery"),
+                words.translate("tile.recovery"),
                 recoveries.isEmpty() ? "–" : Words.number(recoveries.get(0).recoverySeconds(), 2) + " s",
-                words.say("tile.recovery.under", recoveries.size()));
-        sections.tile(words.say("tile.lost_steps"), Words.count(job.lostSteps()), words.say("tile.lost_steps.under"));
+                words.translate("tile.recovery.under", recoveries.size()));
+        sections.tile(words.translate("tile.lost_steps"), Words.count(job.lostSteps()), words.translate("tile.lost_steps.under"));
         html.close("dl").close("section");
     }
 
-    private void cleaning() {
-        JobView.Cleaning now = job.cleaning();
+    private void preprocessingTiles() {
+        JobView.Cleaning progress = job.cleaning();
         html.open("section", "id", "tiles", "data-section", "");
-        html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        html.element("h2", words.translate("overview.now"), "class", "quiet").open("dl", "class", "tiles");
         sections.tile(
-                words.say("tile.units"),
+                words.translate("tile.units"),
                 Words.count(job.step()),
-                words.say("tile.units.under", Words.count(job.steps())));
+                words.translate("tile.units.under", Words.count(job.steps())));
         sections.tile(
-                words.say("tile.bytes"),
-                now == null ? "–" : megabytes(now.bytesDone()),
-                words.say("tile.bytes.under", now == null ? "–" : megabytes(now.bytesTotal())));
+                words.translate("tile.bytes"),
+                progress == null ? "–" : megabytes(progress.bytesDone()),
+                words.translate("tile.bytes.under", progress == null ? "–" : megabytes(progress.bytesTotal())));
         sections.tile(
-                words.say("tile.left"),
-                now == null || now.secondsLeft() == null ? "–" : Eta.text(now.secondsLeft()),
-                words.say("tile.left.under"));
+                words.translate("tile.left"),
+                progress == null || progress.secondsLeft() == null ? "–" : Eta.text(progress.secondsLeft()),
+                words.translate("tile.left.under"));
         sections.tile(
-                words.say("tile.documents"),
-                now == null ? "–" : Words.count(now.documents()),
-                words.say("tile.documents.under", now == null ? "–" : Words.count(now.kept())));
+                words.translate("tile.documents"),
+                progress == null ? "–" : Words.count(progress.documents()),
+                words.translate("tile.documents.under", progress == null ? "–" : Words.count(progress.kept())));
         sections.tile(
-                words.say("tile.nodes"),
-                now == null ? "–" : Integer.toString(now.nodes()),
-                words.say("tile.nodes.under"));
+                words.translate("tile.nodes"),
+                progress == null ? "–" : Integer.toString(progress.nodes()),
+                words.translate("tile.nodes.under"));
         html.close("dl").close("section");
     }
 
     private void operators(List<OperatorCounts.Count> operators) {
-        sections.open("operators", words.say("operators.title"));
+        sections.open("operators", words.translate("operators.title"));
         Table table = new Table(
                 html,
-                words.say("operators.caption"),
+                words.translate("operators.caption"),
                 List.of(
-                        words.say("col.operator"),
-                        "#" + words.say("operators.in"),
-                        "#" + words.say("operators.out"),
-                        "#" + words.say("operators.dropped"),
-                        "#" + words.say("operators.changed"),
-                        "#" + words.say("operators.rate")),
-                words.say("operators.none"));
+                        words.translate("col.operator"),
+                        "#" + words.translate("operators.in"),
+                        "#" + words.translate("operators.out"),
+                        "#" + words.translate("operators.dropped"),
+                        "#" + words.translate("operators.changed"),
+                        "#" + words.translate("operators.rate")),
+                words.translate("operators.none"));
         for (OperatorCounts.Count count : operators) {
-            boolean read = count.name().equals(OperatorCounts.READ);
+            boolean isReader = count.name().equals(OperatorCounts.READ);
             table.row(
                     count.name(),
-                    read ? words.say("operators.read") : Sections.text(count.name()),
+                    isReader ? words.translate("operators.read") : Sections.text(count.name()),
                     "#" + Words.count(count.in()),
                     "#" + Words.count(count.out()),
                     "#" + Words.count(count.in() - count.out()),
@@ -369,16 +369,16 @@ final class RunPage {
 
     private void charts(List<ScoreCurve> scores) {
         html.open("div", "class", "charts");
-        chart("loss", words.say("chart.loss"), points, StepMetrics::loss, 4);
+        chart("loss", words.translate("chart.loss"), points, StepMetrics::loss, 4);
         List<StepMetrics> validated = StepMetrics.validations(points);
         if (!validated.isEmpty()) {
-            chart("validation_loss", words.say("chart.validation"), validated, StepMetrics::validationLoss, 4);
+            chart("validation_loss", words.translate("chart.validation"), validated, StepMetrics::validationLoss, 4);
         }
-        chart("tokens_per_second", words.say("chart.rate"), points, StepMetrics::tokensPerSecond, 0);
-        chart("lr", words.say("chart.lr"), points, StepMetrics::lr, 7);
-        chart("grad_norm", words.say("chart.grad_norm"), points, StepMetrics::gradNorm, 4);
+        chart("tokens_per_second", words.translate("chart.rate"), points, StepMetrics::tokensPerSecond, 0);
+        chart("lr", words.translate("chart.lr"), points, StepMetrics::lr, 7);
+        chart("grad_norm", words.translate("chart.grad_norm"), points, StepMetrics::gradNorm, 4);
         for (ScoreCurve score : scores) {
-            chart("eval-" + score.task(), score.line(words.say("chart.score", score.task(), score.metric())), 4, false);
+            chart("eval-" + score.task(), score.line(words.translate("chart.score", score.task(), score.metric())), 4, false);
         }
         html.close("div");
     }
@@ -388,15 +388,15 @@ final class RunPage {
         chart(field, new LineChart.Curve(title, points, value), decimals, true);
     }
 
-    /** @param steps whether the API serves this curve under {@code field}, which enables the readout on hover */
-    private void chart(String field, LineChart.Curve curve, int decimals, boolean steps) {
+    /** @param hoverReadout whether the API serves this curve under {@code field}, which enables the readout on hover */
+    private void chart(String field, LineChart.Curve curve, int decimals, boolean hoverReadout) {
         String title = curve.title();
         List<LineChart.Point> points = curve.points();
         String id = "chart-" + field;
         html.open("section", "id", id, "data-section", "", "class", "panel");
         html.element("h2", title);
         if (points.isEmpty()) {
-            html.element("p", words.say("chart.none"), "class", "nothing").close("section");
+            html.element("p", words.translate("chart.none"), "class", "nothing").close("section");
             return;
         }
         List<LineChart.Mark> marks = new ArrayList<>();
@@ -405,20 +405,20 @@ final class RunPage {
                 marks.add(new LineChart.Mark(event.step(), event.type()));
             }
         }
-        if (steps) {
+        if (hoverReadout) {
             html.open("figure", "data-chart", field, "data-job", job.id().value());
-            html.piece(new LineChart(curve, marks).svg());
+            html.raw(new LineChart(curve, marks).svg());
             html.element("figcaption", "", "class", "readout", "aria-hidden", "true");
         } else {
-            html.open("figure").piece(new LineChart(curve, marks).svg());
+            html.open("figure").raw(new LineChart(curve, marks).svg());
         }
         html.close("figure");
         if (field.equals("loss")) {
             SamplesPage.form(html, words, job);
         }
-        html.open("details", "id", id + "-table").element("summary", words.say("chart.table"));
+        html.open("details", "id", id + "-table").element("summary", words.translate("chart.table"));
         Table table =
-                new Table(html, title, List.of("#" + words.say("col.step"), "#" + title), words.say("chart.none"));
+                new Table(html, title, List.of("#" + words.translate("col.step"), "#" + title), words.translate("chart.none"));
         int stride = Math.max(1, (points.size() + TABLE_ROWS - 1) / TABLE_ROWS);
         for (int i = points.size() - 1; i >= 0; i -= stride) {
             LineChart.Point point = points.get(i);
@@ -433,11 +433,11 @@ final class RunPage {
 
     /** Renders a horizontal timeline of generations and their causes, oldest first. */
     private void timeline() {
-        sections.open("timeline", words.say("timeline.title"));
-        List<RunEvent> turns =
-                events.stream().filter(event -> TURNS.contains(event.type())).toList();
-        if (turns.isEmpty()) {
-            html.element("p", words.say("timeline.none"), "class", "nothing");
+        sections.open("timeline", words.translate("timeline.title"));
+        List<RunEvent> timelineEvents =
+                events.stream().filter(event -> TIMELINE_TYPES.contains(event.type())).toList();
+        if (timelineEvents.isEmpty()) {
+            html.element("p", words.translate("timeline.none"), "class", "nothing");
         } else {
             html.open(
                     "div",
@@ -448,33 +448,33 @@ final class RunPage {
                     "role",
                     "region",
                     "aria-label",
-                    words.say("timeline.title"));
+                    words.translate("timeline.title"));
             html.open("ol", "class", "timeline");
-            for (int i = Math.min(turns.size(), TURNS_SHOWN) - 1; i >= 0; i--) {
-                turn(turns.get(i));
+            for (int i = Math.min(timelineEvents.size(), MAX_TIMELINE_EVENTS) - 1; i >= 0; i--) {
+                timelineEntry(timelineEvents.get(i));
             }
             html.close("ol").close("div");
         }
         html.close("section");
     }
 
-    private void turn(RunEvent event) {
-        html.open("li").piece(words.event(event.type()));
+    private void timelineEntry(RunEvent event) {
+        html.open("li").raw(words.event(event.type()));
         if (event.generation() != null) {
-            html.element("strong", words.say("timeline.generation", event.generation()));
+            html.element("strong", words.translate("timeline.generation", event.generation()));
         }
         if (event.step() != null) {
-            html.element("span", words.say("timeline.step", Words.count(event.step())));
+            html.element("span", words.translate("timeline.step", Words.count(event.step())));
         }
         if (event.worker() != null) {
             html.element("span", event.worker());
         }
         if (event.recoverySeconds() != null) {
             html.element(
-                    "span", words.say("events.recovered", Words.number(event.recoverySeconds(), 2)), "class", "fast");
+                    "span", words.translate("events.recovered", Words.number(event.recoverySeconds(), 2)), "class", "fast");
         }
         html.open("span", "class", "when")
-                .piece(words.age(event.timeMs()))
+                .raw(words.age(event.timeMs()))
                 .close("span")
                 .close("li");
     }

@@ -44,7 +44,7 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
             RunComparison comparison,
             ForkTree family) {
         Words words = new Words(language);
-        String title = words.say("runs.title");
+        String title = words.translate("runs.title");
         return new Frame(language, path(jobs.get(0), jobs.subList(1, jobs.size()))).live(title, html -> {
             RunsPage page = new RunsPage(html, words, jobs);
             html.element("h1", title);
@@ -52,7 +52,7 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
             page.charts(points);
             page.keys(comparison);
             if (!family.children().isEmpty()) {
-                new Sections(html, words).open("forks", words.say("forks.title"));
+                new Sections(html, words).open("forks", words.translate("forks.title"));
                 new ForksSection(html, words).tree(jobs.get(0), family);
                 html.close("section");
             }
@@ -71,8 +71,8 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
                 html.element(
                         "span",
                         ledgers.parted()
-                                ? words.say("runs.parted", first, Words.count(ledgers.shared() + 1))
-                                : words.say("runs.equal", first, Words.count(ledgers.shared())),
+                                ? words.translate("runs.parted", first, Words.count(ledgers.shared() + 1))
+                                : words.translate("runs.equal", first, Words.count(ledgers.shared())),
                         "class",
                         "note");
             }
@@ -89,8 +89,8 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
                     .toList();
             if (curves.stream().anyMatch(curve -> !curve.points().isEmpty())) {
                 html.open("section", "id", "chart-" + metric.key(), "data-section", "", "class", "panel");
-                html.element("h2", words.say(key)).open("figure");
-                html.piece(new LineChart(words.say(key), curves, List.of()).svg());
+                html.element("h2", words.translate(key)).open("figure");
+                html.raw(new LineChart(words.translate(key), curves, List.of()).svg());
                 html.close("figure").close("section");
             }
         });
@@ -98,10 +98,10 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
     }
 
     private void keys(RunComparison comparison) {
-        new Sections(html, words).open("keys", words.say("runs.keys"));
-        List<String> headings = new ArrayList<>(List.of(words.say("runs.key")));
+        new Sections(html, words).open("keys", words.translate("runs.keys"));
+        List<String> headings = new ArrayList<>(List.of(words.translate("runs.key")));
         jobs.forEach(job -> headings.add(job.id().value()));
-        Table table = new Table(html, words.say("runs.keys"), headings, words.say("runs.keys.none")).labelled();
+        Table table = new Table(html, words.translate("runs.keys"), headings, words.translate("runs.keys.none")).labelled();
         comparison
                 .keys()
                 .forEach((key, values) -> table.row(

@@ -17,15 +17,15 @@ final class SamplesPage {
     static String render(Language language, HistoryRoutes.Samples found) {
         Words words = new Words(language);
         JobView job = found.job();
-        String title = words.say("samples.title", Words.count(found.step()));
+        String title = words.translate("samples.title", Words.count(found.step()));
         return new Frame(language, path(job, found.step(), found.offset())).plain(title, html -> {
             html.element("h1", title).open("p", "class", "pages contents");
             html.element("a", RunsPage.label(job), "href", "/ui/runs/" + job.id());
             if (found.step() > 1) {
-                html.element("a", words.say("samples.previous"), "href", path(job, found.step() - 1, 0));
+                html.element("a", words.translate("samples.previous"), "href", path(job, found.step() - 1, 0));
             }
             if (found.step() < found.lastStep()) {
-                html.element("a", words.say("samples.next"), "href", path(job, found.step() + 1, 0));
+                html.element("a", words.translate("samples.next"), "href", path(job, found.step() + 1, 0));
             }
             html.close("p").open("ol", "id", "samples", "class", "questions");
             found.samples().forEach(sample -> sample(html, words, sample));
@@ -34,7 +34,7 @@ final class SamplesPage {
             if (end < found.total()) {
                 html.element(
                         "a",
-                        words.say("samples.more", Words.count(found.total() - end)),
+                        words.translate("samples.more", Words.count(found.total() - end)),
                         "href",
                         path(job, found.step(), end));
             }
@@ -44,24 +44,24 @@ final class SamplesPage {
     /** Renders the form that opens this page by keyboard. Mouse users can click the loss curve instead. */
     static void form(Html html, Words words, JobView job) {
         html.open("form", "class", "filter samples", "action", "/ui/runs/" + job.id() + "/samples", "method", "get");
-        html.open("label").text(words.say("samples.ask") + " ");
+        html.open("label").text(words.translate("samples.ask") + " ");
         html.open("input", "type", "number", "name", "step", "min", "1", "required", "")
                 .close("label");
-        html.element("button", words.say("filter.go"), "type", "submit").close("form");
+        html.element("button", words.translate("filter.go"), "type", "submit").close("form");
     }
 
     private static void sample(Html html, Words words, Sample sample) {
-        html.open("li", "class", "panel").open("h3").text(words.say("samples.sample", Long.toString(sample.number())));
+        html.open("li", "class", "panel").open("h3").text(words.translate("samples.sample", Long.toString(sample.number())));
         if (sample.skipped()) {
-            html.element("span", words.say("samples.skipped"), "class", "badge");
+            html.element("span", words.translate("samples.skipped"), "class", "badge");
         }
         html.close("h3").open("p", "class", "note said");
-        html.piece(Html.escaped(words.say(
+        html.raw(Html.escaped(words.translate(
                 "samples.block", Long.toString(sample.block()), sample.shard().toString())));
         if (!sample.sources().isEmpty()) {
-            html.piece(Html.escaped("\n" + words.say("samples.sources", String.join(", ", sample.files()))));
+            html.raw(Html.escaped("\n" + words.translate("samples.sources", String.join(", ", sample.files()))));
         }
-        html.close("p").open("p", "class", "said text", "lang", "").piece(Html.escaped(sample.text()));
+        html.close("p").open("p", "class", "said text", "lang", "").raw(Html.escaped(sample.text()));
         html.close("p").close("li");
     }
 }

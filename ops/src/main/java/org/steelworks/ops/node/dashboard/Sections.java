@@ -27,62 +27,62 @@ record Sections(Html html, Words words) {
     }
 
     /** Renders one page of workers, with pagination links. */
-    void workers(List<WorkerView> all, PageRequest asked) {
-        Page<WorkerView> page = asked.cut(
+    void workers(List<WorkerView> all, PageRequest request) {
+        Page<WorkerView> page = request.filterAndPage(
                 "workers",
                 all,
                 worker -> Stream.of(worker.id(), worker.job(), Objects.toString(worker.lastFailure(), null)),
                 NeedsALook::worker);
-        open("workers", words.say("workers.title"));
-        workers(page.rows(), none(asked, "workers.none"));
-        pages(page, "workers", "workers", asked);
+        open("workers", words.translate("workers.title"));
+        workers(page.rows(), emptyText(request, "workers.none"));
+        pages(page, "workers", "workers", request);
         close();
     }
 
     /**
-     * Renders all workers if they fit on one page. Otherwise renders {@code some} workers, starting with those that
+     * Renders all workers if they fit on one page. Otherwise renders {@code limit} workers, starting with those that
      * need attention, and a link to the full list.
      */
-    void glance(List<WorkerView> all, int some) {
-        boolean few = all.size() <= Page.ROWS;
-        open("workers", words.say("workers.title"));
-        workers(few ? all : neediest(all).subList(0, some), words.say("workers.none"));
-        if (!few) {
+    void workerSummary(List<WorkerView> all, int limit) {
+        boolean fitsOnePage = all.size() <= Page.ROWS;
+        open("workers", words.translate("workers.title"));
+        workers(fitsOnePage ? all : problemsFirst(all).subList(0, limit), words.translate("workers.none"));
+        if (!fitsOnePage) {
             html.open("p", "class", "pages");
-            html.element("a", words.say("workers.all", Words.count(all.size())), "href", "/ui/cluster#workers");
+            html.element("a", words.translate("workers.all", Words.count(all.size())), "href", "/ui/cluster#workers");
             html.close("p");
         }
         close();
     }
 
-    private static List<WorkerView> neediest(List<WorkerView> all) {
-        return PageRequest.NOTHING
-                .cut("workers", all, worker -> Stream.of(worker.id()), NeedsALook::worker)
+    private static List<WorkerView> problemsFirst(List<WorkerView> all) {
+        return PageRequest.EMPTY
+                .filterAndPage("workers", all, worker -> Stream.of(worker.id()), NeedsALook::worker)
                 .rows();
     }
 
     /** Returns the placeholder text for an empty table. */
-    String none(PageRequest asked, String key) {
-        return words.say(asked.text().isEmpty() ? key : "filter.none");
+    String emptyText(PageRequest request, String key) {
+        return words.translate(request.text().isEmpty() ? key : "filter.none");
     }
 
-    private void workers(List<WorkerView> workers, String none) {
+    private void workers(List<WorkerView> workers, String emptyText) {
         Table table = new Table(
                 html,
-                words.say("workers.caption"),
+                words.translate("workers.caption"),
                 List.of(
-                        words.say("col.worker"),
-                        words.say("col.state"),
-                        "!" + words.say("col.failure"),
-                        words.say("col.device"),
-                        "#" + words.say("col.pid"),
-                        words.say("col.job"),
-                        "#" + words.say("col.step"),
-                        "#" + words.say("col.generation"),
-                        "#" + words.say("col.restarts"),
-                        words.say("col.progress"),
-                        words.say("col.action")),
-                none);
+                        words.translate("col.worker"),
+                        words.translate("col.state"),
+                        "!" + words.translate("col.failure"),
+                        words.translate("col.device"),
+                        "#" + words.translate("col.pid"),
+                        words.translate("col.job"),
+                        "#" + words.translate("col.step"),
+                        "#" + words.translate("col.generation"),
+                        "#" + words.translate("col.restarts"),
+                        words.translate("col.progress"),
+                        words.translate("col.action")),
+                emptyText);
         for (WorkerView worker : workers) {
             table.row(
                     worker.id(),
@@ -102,26 +102,26 @@ record Sections(Html html, Words words) {
     }
 
     /** Renders one page of actors, with pagination links. */
-    void actors(List<ActorView> all, PageRequest asked) {
-        Page<ActorView> page = asked.cut(
+    void actors(List<ActorView> all, PageRequest request) {
+        Page<ActorView> page = request.filterAndPage(
                 "actors",
                 all,
                 actor -> Stream.of(actor.role(), actor.node() + actor.path(), actor.lastFailure()),
                 NeedsALook::actor);
-        open("actors", words.say("actors.title"));
+        open("actors", words.translate("actors.title"));
         Table table = new Table(
                 html,
-                words.say("actors.caption"),
+                words.translate("actors.caption"),
                 List.of(
-                        words.say("col.role"),
-                        words.say("col.state"),
-                        words.say("col.node"),
-                        "#" + words.say("col.mailbox"),
-                        "#" + words.say("col.restarts"),
-                        words.say("col.progress"),
-                        "!" + words.say("col.failure"),
-                        words.say("col.path")),
-                none(asked, "actors.none"));
+                        words.translate("col.role"),
+                        words.translate("col.state"),
+                        words.translate("col.node"),
+                        "#" + words.translate("col.mailbox"),
+                        "#" + words.translate("col.restarts"),
+                        words.translate("col.progress"),
+                        "!" + words.translate("col.failure"),
+                        words.translate("col.path")),
+                emptyText(request, "actors.none"));
         for (ActorView actor : page.rows()) {
             table.row(
                     actor.node() + actor.path(),
@@ -135,48 +135,48 @@ record Sections(Html html, Words words) {
                     code(actor.path()));
         }
         table.end();
-        pages(page, "actors", "actors", asked);
+        pages(page, "actors", "actors", request);
         close();
     }
 
     /** Renders one page of the jobs that match the filter, with pagination links. */
-    void jobs(ClusterSnapshot snapshot, PageRequest asked) {
-        Page<JobView> page = JobListSection.of(snapshot.jobs(), JobListSection.Wish.of(asked));
-        open("jobs", words.say("jobs.title"));
-        table(snapshot, page.rows(), words.say(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
-        pages(page, JobListSection.PAGE, "jobs", asked);
+    void jobs(ClusterSnapshot snapshot, PageRequest request) {
+        Page<JobView> page = JobListSection.of(snapshot.jobs(), JobListSection.Wish.of(request));
+        open("jobs", words.translate("jobs.title"));
+        table(snapshot, page.rows(), words.translate(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
+        pages(page, JobListSection.PAGE, "jobs", request);
         close();
     }
 
     /** Renders the jobs that a pipeline has created for its stages so far. */
     void stages(ClusterSnapshot snapshot, JobView pipeline) {
         Path dir = Path.of(pipeline.dir());
-        open("stages", words.say("stages.title"));
+        open("stages", words.translate("stages.title"));
         table(
                 snapshot,
                 snapshot.jobs().stream()
                         .filter(job -> dir.equals(Path.of(job.dir()).getParent()))
                         .toList(),
-                words.say("stages.none"));
+                words.translate("stages.none"));
         close();
     }
 
-    private void table(ClusterSnapshot snapshot, List<JobView> jobs, String none) {
+    private void table(ClusterSnapshot snapshot, List<JobView> jobs, String emptyText) {
         Table table = new Table(
                 html,
-                words.say("jobs.caption"),
+                words.translate("jobs.caption"),
                 List.of(
-                        words.say("col.job"),
-                        words.say("col.state"),
-                        "!" + words.say("col.reason"),
-                        words.say("col.done"),
-                        "#" + words.say("col.left"),
-                        "#" + words.say("col.loss"),
-                        "#" + words.say("col.rate"),
-                        "#" + words.say("col.workers"),
-                        "#" + words.say("col.priority"),
-                        words.say("col.changed")),
-                none);
+                        words.translate("col.job"),
+                        words.translate("col.state"),
+                        "!" + words.translate("col.reason"),
+                        words.translate("col.done"),
+                        "#" + words.translate("col.left"),
+                        "#" + words.translate("col.loss"),
+                        "#" + words.translate("col.rate"),
+                        "#" + words.translate("col.workers"),
+                        "#" + words.translate("col.priority"),
+                        words.translate("col.changed")),
+                emptyText);
         for (JobView job : jobs) {
             String name = job.name().equals(job.id().value())
                     ? ""
@@ -186,8 +186,8 @@ record Sections(Html html, Words words) {
                     jobLink(job.id().value()) + name,
                     words.badge(job.state()),
                     words.reason(job.cause()),
-                    done(job),
-                    "#" + left(snapshot, job),
+                    progressBar(job),
+                    "#" + timeLeft(snapshot, job),
                     "#" + Words.number(job.loss(), 4),
                     "#" + Words.number(job.tokensPerSecond(), 0),
                     "#" + job.workers(),
@@ -198,7 +198,7 @@ record Sections(Html html, Words words) {
     }
 
     /** Formats a job's remaining time at the current rate, or a dash if it is unknown. */
-    static String left(ClusterSnapshot snapshot, JobView job) {
+    static String timeLeft(ClusterSnapshot snapshot, JobView job) {
         RunFacts run = snapshot.runs().get(job.id().value());
         Double seconds = run == null ? null : run.secondsLeft(job);
         return seconds == null ? "–" : Eta.text(seconds);
@@ -209,28 +209,28 @@ record Sections(Html html, Words words) {
      *
      * @param key the query parameter with the table's page number
      */
-    void pages(Page<?> page, String key, String section, PageRequest asked) {
+    void pages(Page<?> page, String key, String section, PageRequest request) {
         if (page.pages() == 1) {
             return;
         }
-        html.open("nav", "class", "pages", "aria-label", words.say("pages.label", words.say(section + ".title")));
+        html.open("nav", "class", "pages", "aria-label", words.translate("pages.label", words.translate(section + ".title")));
         if (page.number() > 1) {
             html.element(
                     "a",
-                    words.say("pages.before"),
+                    words.translate("pages.before"),
                     "href",
-                    asked.address(key, page.number() - 1, section),
+                    request.address(key, page.number() - 1, section),
                     "rel",
                     "prev");
         }
         html.element(
-                "span", words.say("pages.here", page.number(), Words.count(page.pages()), Words.count(page.all())));
+                "span", words.translate("pages.here", page.number(), Words.count(page.pages()), Words.count(page.all())));
         if (page.number() < page.pages()) {
             html.element(
                     "a",
-                    words.say("pages.next"),
+                    words.translate("pages.next"),
                     "href",
-                    asked.address(key, page.number() + 1, section),
+                    request.address(key, page.number() + 1, section),
                     "rel",
                     "next");
         }
@@ -238,26 +238,26 @@ record Sections(Html html, Words words) {
     }
 
     /** Renders the job filter. The form is outside any section, so that live updates do not reset the input. */
-    void filter(JobListSection.Wish wish) {
-        find("/", words.say("filter.text"), wish.text());
-        html.open("label").text(words.say("filter.state") + " ");
+    void filter(JobListSection.Wish options) {
+        openSearchForm("/", words.translate("filter.text"), options.text());
+        html.open("label").text(words.translate("filter.state") + " ");
         html.open("select", "name", "state");
-        html.element("option", words.say("filter.all"), "value", "");
+        html.element("option", words.translate("filter.all"), "value", "");
         for (JobListSection.Group group : JobListSection.Group.values()) {
             html.element(
                     "option",
-                    words.say("filter." + group.word()),
+                    words.translate("filter." + group.word()),
                     "value",
                     group.word(),
                     "selected",
-                    group.word().equals(wish.state()) ? "" : null);
+                    group.word().equals(options.state()) ? "" : null);
         }
         html.close("select").close("label");
-        html.element("button", words.say("filter.go"), "type", "submit").close("form");
+        html.element("button", words.translate("filter.go"), "type", "submit").close("form");
     }
 
     /** Opens a form with a search field. The caller closes it. */
-    private void find(String path, String label, String text) {
+    private void openSearchForm(String path, String label, String text) {
         html.open("form", "class", "filter", "action", path, "method", "get", "role", "search");
         html.open("label").text(label + " ");
         html.open("input", "type", "search", "name", "q", "value", text, "maxlength", "100");
@@ -265,26 +265,26 @@ record Sections(Html html, Words words) {
     }
 
     /** Renders the search form for nodes, workers and actors. */
-    void filter(PageRequest asked) {
-        find("/ui/cluster", words.say("filter.cluster"), asked.text());
-        html.element("button", words.say("filter.go"), "type", "submit").close("form");
+    void filter(PageRequest request) {
+        openSearchForm("/ui/cluster", words.translate("filter.cluster"), request.text());
+        html.element("button", words.translate("filter.go"), "type", "submit").close("form");
     }
 
     /** Renders one page of {@code rows} events, newest first, with pagination links. */
-    void events(List<RunEvent> events, int rows, boolean withJob, PageRequest asked) {
-        Page<RunEvent> page = Page.of(events, asked.page("events"), rows);
-        open("events", words.say("events.title"));
+    void events(List<RunEvent> events, int rows, boolean withJob, PageRequest request) {
+        Page<RunEvent> page = Page.of(events, request.page("events"), rows);
+        open("events", words.translate("events.title"));
         List<String> headings = new ArrayList<>(List.of(
-                words.say("col.time"),
-                words.say("col.event"),
-                words.say("col.worker"),
-                "#" + words.say("col.generation"),
-                "#" + words.say("col.step"),
-                "!" + words.say("col.reason")));
+                words.translate("col.time"),
+                words.translate("col.event"),
+                words.translate("col.worker"),
+                "#" + words.translate("col.generation"),
+                "#" + words.translate("col.step"),
+                "!" + words.translate("col.reason")));
         if (withJob) {
-            headings.add(1, words.say("col.job"));
+            headings.add(1, words.translate("col.job"));
         }
-        Table table = new Table(html, words.say("events.caption"), headings, words.say("events.none"));
+        Table table = new Table(html, words.translate("events.caption"), headings, words.translate("events.none"));
         for (RunEvent event : page.rows()) {
             List<String> cells = new ArrayList<>(List.of(
                     words.age(event.timeMs()),
@@ -299,7 +299,7 @@ record Sections(Html html, Words words) {
             table.row(event.timeMs() + event.type(), cells.toArray(new String[0]));
         }
         table.end();
-        pages(page, "events", "events", asked);
+        pages(page, "events", "events", request);
         close();
     }
 
@@ -307,12 +307,12 @@ record Sections(Html html, Words words) {
         String reason = words.reason(event.reason());
         return event.recoverySeconds() == null
                 ? reason
-                : text(words.say("events.recovered", Words.number(event.recoverySeconds(), 2)))
+                : text(words.translate("events.recovered", Words.number(event.recoverySeconds(), 2)))
                         + (reason.isEmpty() ? "" : " · " + reason);
     }
 
     /** Returns a job's progress bar with its step counts. */
-    String done(JobView job) {
+    String progressBar(JobView job) {
         if (job.steps() == 0) {
             return "–";
         }
@@ -333,12 +333,12 @@ record Sections(Html html, Words words) {
                 .toString();
     }
 
-    void tile(String label, String value, String under) {
+    void tile(String label, String value, String caption) {
         html.open("div", "class", "tile")
                 .element("dt", label)
                 .open("dd")
                 .element("strong", value)
-                .element("span", under)
+                .element("span", caption)
                 .close("dd")
                 .close("div");
     }

@@ -10,8 +10,8 @@ import org.steelworks.core.html.Html;
 final class Table {
     private final Html html;
     private final List<String> headings;
-    private final String nothing;
-    private final int why;
+    private final String emptyText;
+    private final int reasonColumn;
     private int rows;
     private boolean labelled;
 
@@ -20,28 +20,28 @@ final class Table {
      *
      * @param headings the column headings. The prefix {@code #} marks a numeric column, and {@code !} marks the reason
      *     column.
-     * @param nothing the text to show if there are no rows
+     * @param emptyText the text to show if there are no rows
      */
-    Table(Html html, String caption, List<String> headings, String nothing) {
+    Table(Html html, String caption, List<String> headings, String emptyText) {
         this.html = html;
         this.headings = headings;
-        this.nothing = nothing;
+        this.emptyText = emptyText;
         int reason = -1;
         html.open("div", "class", "scroll", "tabindex", "0", "role", "region", "aria-label", caption);
         html.open("table").element("caption", caption).open("thead").open("tr");
         for (String heading : headings) {
             boolean numeric = heading.startsWith("#");
-            boolean says = heading.startsWith("!");
-            if (says) {
+            boolean isReason = heading.startsWith("!");
+            if (isReason) {
                 reason = headings.indexOf(heading);
             }
-            html.element("th", plain(heading), "scope", "col", "class", numeric ? "n" : null);
+            html.element("th", withoutMarker(heading), "scope", "col", "class", numeric ? "n" : null);
         }
-        this.why = reason;
+        this.reasonColumn = reason;
         html.close("tr").close("thead").open("tbody");
     }
 
-    private static String plain(String heading) {
+    private static String withoutMarker(String heading) {
         return heading.startsWith("#") || heading.startsWith("!") ? heading.substring(1) : heading;
     }
 
@@ -63,16 +63,16 @@ final class Table {
             String cell = numeric ? cells[i].substring(1) : cells[i];
             String tag = i == 0 ? "th" : "td";
             boolean empty = cell.isEmpty() || cell.equals("–");
-            String kind = (i == why ? "why" : numeric ? "n" : "") + (empty ? " no" : "");
+            String cssClass = (i == reasonColumn ? "why" : numeric ? "n" : "") + (empty ? " no" : "");
             html.open(
                             tag,
                             "scope",
                             i == 0 ? "row" : null,
                             "class",
-                            kind.isEmpty() ? null : kind.strip(),
+                            cssClass.isEmpty() ? null : cssClass.strip(),
                             "data-label",
-                            labelled ? plain(headings.get(i)) : null)
-                    .piece(cell)
+                            labelled ? withoutMarker(headings.get(i)) : null)
+                    .raw(cell)
                     .close(tag);
         }
         html.close("tr");
@@ -80,7 +80,7 @@ final class Table {
 
     void end() {
         if (rows == 0) {
-            html.open("tr").element("td", nothing, "colspan", Integer.toString(headings.size()), "class", "nothing");
+            html.open("tr").element("td", emptyText, "colspan", Integer.toString(headings.size()), "class", "nothing");
             html.close("tr");
         }
         html.close("tbody").close("table").close("div");

@@ -19,8 +19,8 @@ record Words(Language language) {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
 
-    String say(String key, Object... arguments) {
-        return language.say(key, arguments);
+    String translate(String key, Object... arguments) {
+        return language.translate(key, arguments);
     }
 
     AttentionWords attention() {
@@ -29,20 +29,20 @@ record Words(Language language) {
 
     /** Renders a reason as a sentence with collapsible details. Text without a code is marked as English. */
     String reason(Reason reason) {
-        Html html = new Html().piece(sentence(reason.summary()));
+        Html html = new Html().raw(sentence(reason.summary()));
         List<Reason> details = reason.allDetails();
         if (!details.isEmpty()) {
             html.open("details", "class", "internals")
-                    .element("summary", say("reason.details"))
+                    .element("summary", translate("reason.details"))
                     .open("ul");
-            details.forEach(detail -> html.open("li").piece(sentence(detail)).close("li"));
+            details.forEach(detail -> html.open("li").raw(sentence(detail)).close("li"));
             html.close("ul").close("details");
         }
         return html.toString();
     }
 
     private String sentence(Reason reason) {
-        String text = language.say(reason);
+        String text = language.translate(reason);
         if (reason.is(ReasonCode.TEXT)) {
             return english(text);
         }
@@ -64,7 +64,7 @@ record Words(Language language) {
     /** The name of an actor's role or of an answer rule. A name without a translation is marked as English. */
     String name(String kind, String name) {
         String key = kind + "." + name.replace(' ', '_');
-        return language.keys().contains(key) ? Sections.text(say(key)) : english(name);
+        return language.keys().contains(key) ? Sections.text(translate(key)) : english(name);
     }
 
     private String english(String text) {
@@ -98,8 +98,8 @@ record Words(Language language) {
     }
 
     /** Returns the badge for a correct or wrong answer. */
-    String verdict(boolean right) {
-        return right ? badge("good", "✓", "verdict.right") : badge("bad", "✕", "verdict.wrong");
+    String verdict(boolean correct) {
+        return correct ? badge("good", "✓", "verdict.right") : badge("bad", "✕", "verdict.wrong");
     }
 
     /** Returns the badge for the verdict of a GRPO completion. */
@@ -136,8 +136,8 @@ record Words(Language language) {
     }
 
     /** Returns a badge with the number of rows that need attention, or an empty string for 0. */
-    String look(long count) {
-        return count == 0 ? "" : badgeOf("bad", "✕", say("cluster.look", count(count)));
+    String attentionBadge(long count) {
+        return count == 0 ? "" : badgeOf("bad", "✕", translate("cluster.look", count(count)));
     }
 
     /** Returns the badge for a node whose build differs from the control node's. */
@@ -211,11 +211,11 @@ record Words(Language language) {
                     default -> "●";
                 };
         String key = "event." + type;
-        return badgeOf(tone, icon, language.keys().contains(key) ? say(key) : type);
+        return badgeOf(tone, icon, language.keys().contains(key) ? translate(key) : type);
     }
 
     private String badge(String tone, String icon, String key) {
-        return badgeOf(tone, icon, say(key));
+        return badgeOf(tone, icon, translate(key));
     }
 
     private static String badgeOf(String tone, String icon, String word) {
@@ -239,16 +239,16 @@ record Words(Language language) {
     }
 
     /** Renders a labelled capacity bar, which turns red when nearly full. */
-    static String full(double share, String text) {
-        return meter(share, text, share >= 0.95 ? "bad" : share >= 0.8 ? "busy" : "good");
+    static String capacityMeter(double fraction, String text) {
+        return meter(fraction, text, fraction >= 0.95 ? "bad" : fraction >= 0.8 ? "busy" : "good");
     }
 
     /** Renders a labelled utilization bar. It has no warning colour, because high utilization is not a problem. */
-    static String busy(double share, String text) {
-        return meter(share, text, "good");
+    static String utilizationMeter(double fraction, String text) {
+        return meter(fraction, text, "good");
     }
 
-    private static String meter(double share, String text, String tone) {
+    private static String meter(double fraction, String text, String tone) {
         return new Html()
                 .open("span", "class", "done " + tone)
                 .element(
@@ -257,7 +257,7 @@ record Words(Language language) {
                         "max",
                         "100",
                         "value",
-                        Long.toString(Math.round(100 * share)),
+                        Long.toString(Math.round(100 * fraction)),
                         "aria-label",
                         text)
                 .element("span", text)

@@ -35,7 +35,7 @@ public final class ApiRoutes {
     private final Meters meters;
     private final HistoryRoutes history;
     /** The number of open dashboard pages. */
-    private final AtomicInteger pages = new AtomicInteger();
+    private final AtomicInteger openPages = new AtomicInteger();
 
     /**
      * Creates the routes.
@@ -62,9 +62,9 @@ public final class ApiRoutes {
         JobClient jobs = new JobClient(scheduler, system, state);
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         // requests that wait for a child process must not occupy the dispatcher of the job scheduler
-        Executor waiting = work -> Daemons.start("steel-request", work);
-        Confinement confinement = new Confinement(access, jobs, waiting);
-        SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, confinement, waiting);
+        Executor threadPerRequest = work -> Daemons.start("steel-request", work);
+        Confinement confinement = new Confinement(access, jobs, threadPerRequest);
+        SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, confinement, threadPerRequest);
         endpoints.addAll(new JobRoutes(jobs, submit, confinement, blocking).endpoints());
         this.history = new HistoryRoutes(jobs, submit, confinement, blocking);
         endpoints.addAll(history.endpoints());
@@ -78,9 +78,9 @@ public final class ApiRoutes {
         endpoints.add(Endpoint.get("/api/v1/events", Role.VIEWER, this::events));
         HttpResponse document =
                 Answers.bytes(200, ContentTypes.APPLICATION_JSON, Resources.bytes(ApiRoutes.class, "openapi.json"));
-        endpoints.add(Endpoint.get("/api/v1/openapi.json", null, call -> now(document)));
+        endpoints.add(Endpoint.get("/api/v1/openapi.json", null, call -> completed(document)));
         endpoints.add(Endpoint.get("/metrics", Role.VIEWER, call -> scrape()));
-        endpoints.add(Endpoint.get("/healthz", null, call -> now(Answers.text(200, "ok\n"))));
+        endpoints.add(Endpoint.get("/healthz", null, call -> completed(Answers.text(200, "ok\n"))));
         endpoints.add(Endpoint.get(
                 "/readyz",
                 null,
@@ -96,7 +96,7 @@ public final class ApiRoutes {
         return history;
     }
 
-    private static CompletionStage<HttpResponse> now(HttpResponse response) {
+    private static CompletionStage<HttpResponse> completed(HttpResponse response) {
         return CompletableFuture.completedFuture(response);
     }
 
@@ -110,10 +110,10 @@ public final class ApiRoutes {
 
     private CompletionStage<HttpResponse> events(Call call) {
         return state.snapshot().thenApply(snapshot -> {
-            long after = EventStream.after(call, snapshot.changeId());
-            long every = call.number("every", 0, 0, 60_000);
-            if (every > 0) {
-                return EventStream.of(EventStream.merged(state.changes(after), Duration.ofMillis(every), pages));
+            long after = EventStream.lastEventId(call, snapshot.changeId());
+            long intervalMs = call.number("every", 0, 0, 60_000);
+            if (intervalMs > 0) {
+                return EventStream.of(EventStream.merged(state.changes(after), Duration.ofMillis(intervalMs), openPages));
             }
             return EventStream.of(state.changes(after)
                     .map(change -> new EventStream.Event(

@@ -26,32 +26,32 @@ import org.steelworks.core.io.Daemons;
 public final class AuditLog implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
     private static final String NAME = "audit";
-    private static final String ENDING = ".jsonl";
-    private static final int WAITING = 10_000;
-    private static final int KEPT = 5;
-    private static final long LARGEST = 20 << 20;
+    private static final String EXTENSION = ".jsonl";
+    private static final int QUEUE_CAPACITY = 10_000;
+    private static final int MAX_FILES = 5;
+    private static final long MAX_FILE_BYTES = 20 << 20;
 
     private final Path dir;
     private final Clock clock;
-    private final long largest;
+    private final long maxFileBytes;
     private final ExecutorService writer;
-    private boolean refused;
+    private boolean lastWriteFailed;
 
     /** @param dir the node's folder */
     public AuditLog(Path dir, Clock clock) {
-        this(dir, clock, LARGEST);
+        this(dir, clock, MAX_FILE_BYTES);
     }
 
-    AuditLog(Path dir, Clock clock, long largest) {
+    AuditLog(Path dir, Clock clock, long maxFileBytes) {
         this.dir = dir;
         this.clock = clock;
-        this.largest = largest;
+        this.maxFileBytes = maxFileBytes;
         this.writer = new ThreadPoolExecutor(
                 1,
                 1,
                 0,
                 TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(WAITING),
+                new LinkedBlockingQueue<>(QUEUE_CAPACITY),
                 Daemons.named("steel-audit"),
                 new ThreadPoolExecutor.CallerRunsPolicy());
     }
@@ -59,13 +59,13 @@ public final class AuditLog implements Closeable {
     /**
      * Records a request.
      *
-     * @param who the caller, or null if the request had no valid token
+     * @param principal the caller, or null if the request had no valid token
      */
-    void add(Tokens.Principal who, String method, String path, int status, String requestId) {
+    void add(Tokens.Principal principal, String method, String path, int status, String requestId) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         line.put("time", clock.instant().truncatedTo(ChronoUnit.MILLIS).toString());
-        line.put("token", who == null ? null : who.name());
-        line.put("role", who == null ? null : who.role().word());
+        line.put("token", principal == null ? null : principal.name());
+        line.put("role", principal == null ? null : principal.role().word());
         line.put("method", method).put("path", path).put("status", status).put("request", requestId);
         writer.execute(() -> write(line + "\n"));
     }
@@ -73,26 +73,26 @@ public final class AuditLog implements Closeable {
     private synchronized void write(String line) {
         Path file = file(0);
         try {
-            if (Files.exists(file) && Files.size(file) >= largest) {
-                for (int number = KEPT - 1; number > 0; number--) {
+            if (Files.exists(file) && Files.size(file) >= maxFileBytes) {
+                for (int number = MAX_FILES - 1; number > 0; number--) {
                     if (Files.exists(file(number - 1))) {
                         Files.move(file(number - 1), file(number), StandardCopyOption.REPLACE_EXISTING);
                     }
                 }
             }
             Files.writeString(file, line, StandardCharsets.UTF_8, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-            refused = false;
+            lastWriteFailed = false;
         } catch (IOException e) {
             // Report a lasting failure only once. Router also writes most authorized changes to the node's log.
-            if (!refused) {
+            if (!lastWriteFailed) {
                 LOG.error("{} cannot be written: {}", file, e.toString());
             }
-            refused = true;
+            lastWriteFailed = true;
         }
     }
 
     private Path file(int number) {
-        return dir.resolve(NAME + (number == 0 ? "" : "." + number) + ENDING);
+        return dir.resolve(NAME + (number == 0 ? "" : "." + number) + EXTENSION);
     }
 
     /** Waits up to 2 s for queued entries to be written. */

@@ -77,7 +77,7 @@ public record Call(
     }
 
     /** Overrides the server's response timeout for this request. */
-    void allow(Duration time) {
+    void setTimeout(Duration time) {
         request.getHeader(TimeoutAccess.class).ifPresent(limit -> limit.timeoutAccess()
                 .updateTimeout(scala.concurrent.duration.Duration.create(time.toSeconds(), TimeUnit.SECONDS)));
     }

@@ -18,9 +18,9 @@ import org.steelworks.core.job.JobScheduler;
 /** Routes that change a job's data: add shards, reweight the shard sets, and poll the status of a change. */
 final class DataRoutes {
     private static final String JOB = "/api/v1/jobs/{id}";
-    private static final String WEIGHTS = "Send {\"weights\": {\"0\": 1, \"/absolute/path/of/a/set\": 2.5}}";
+    private static final String WEIGHTS_HINT = "Send {\"weights\": {\"0\": 1, \"/absolute/path/of/a/set\": 2.5}}";
     /** The timeout is long because added shards, and a run's initial shards, are read in full before the response. */
-    private static final Duration READING = Duration.ofHours(2);
+    private static final Duration SHARD_READ_TIMEOUT = Duration.ofHours(2);
 
     private final JobClient jobs;
     private final Confinement confinement;
@@ -53,7 +53,7 @@ final class DataRoutes {
                     "Send {\"paths\": [\"/absolute/path/of/shards\"]}");
         }
         String set = body.text("set");
-        call.allow(READING);
+        call.setTimeout(SHARD_READ_TIMEOUT);
         return confinement
                 .check(call, () -> paths, access -> {
                     paths.forEach(path -> access.reads().require("paths", Path.of(path)));
@@ -63,40 +63,40 @@ final class DataRoutes {
     }
 
     private CompletionStage<HttpResponse> add(Call call, List<String> paths, String set) {
-        return changes.answer(call, "data", () -> jobs.ask(
-                        replyTo -> new JobScheduler.AddData(call.job(), paths, set, replyTo), READING)
+        return changes.respond(call, "data", () -> jobs.ask(
+                        replyTo -> new JobScheduler.AddData(call.job(), paths, set, replyTo), SHARD_READ_TIMEOUT)
                 .thenApply(answer -> {
                     JobAnswer.DataAdded added = (JobAnswer.DataAdded) answer;
-                    ObjectNode told = JsonNodeFactory.instance.objectNode();
-                    told.put("job", added.job().value());
-                    told.put("set", added.set()).put("shards", added.shards()).put("blocks", added.blocks());
-                    return told;
+                    ObjectNode result = JsonNodeFactory.instance.objectNode();
+                    result.put("job", added.job().value());
+                    result.put("set", added.set()).put("shards", added.shards()).put("blocks", added.blocks());
+                    return result;
                 }));
     }
 
     private CompletionStage<HttpResponse> mixture(Call call) {
-        JsonNode named = JsonBody.of(call).path("weights");
+        JsonNode weightsJson = JsonBody.of(call).path("weights");
         Map<String, Double> weights = new TreeMap<>();
-        named.fields().forEachRemaining(field -> {
+        weightsJson.fields().forEachRemaining(field -> {
             if (!field.getValue().isNumber()) {
                 throw JsonBody.malformed(
                         "the weight of set " + field.getKey() + " is " + field.getValue() + ", which is not a number",
-                        WEIGHTS);
+                        WEIGHTS_HINT);
             }
             weights.put(field.getKey(), field.getValue().doubleValue());
         });
         if (weights.isEmpty()) {
-            throw JsonBody.malformed("the field weights is missing, empty or not an object", WEIGHTS);
+            throw JsonBody.malformed("the field weights is missing, empty or not an object", WEIGHTS_HINT);
         }
-        call.allow(READING);
-        return changes.answer(call, "mixture", () -> jobs.ask(
-                        replyTo -> new JobScheduler.MixData(call.job(), weights, replyTo), READING)
+        call.setTimeout(SHARD_READ_TIMEOUT);
+        return changes.respond(call, "mixture", () -> jobs.ask(
+                        replyTo -> new JobScheduler.MixData(call.job(), weights, replyTo), SHARD_READ_TIMEOUT)
                 .thenApply(answer -> {
                     JobAnswer.DataMixed mixed = (JobAnswer.DataMixed) answer;
-                    ObjectNode told = JsonNodeFactory.instance.objectNode();
-                    told.put("job", mixed.job().value());
-                    mixed.weights().forEach(told.putArray("weights")::add);
-                    return told;
+                    ObjectNode result = JsonNodeFactory.instance.objectNode();
+                    result.put("job", mixed.job().value());
+                    mixed.weights().forEach(result.putArray("weights")::add);
+                    return result;
                 }));
     }
 }

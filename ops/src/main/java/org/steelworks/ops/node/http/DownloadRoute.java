@@ -41,13 +41,13 @@ public final class DownloadRoute {
     private static final Logger LOG = LoggerFactory.getLogger(DownloadRoute.class);
     private static final int BLOCK = DownloadProtocol.BLOCK_BYTES;
     private static final int BLOCKS_AHEAD = 4;
-    private static final int MOST_STREAMS = 16;
-    private static final int MOST_NOTES = 30;
-    private static final int NOTE_CHARACTERS = 600;
-    private static final Duration OPEN_WITHIN = Duration.ofSeconds(8);
-    private static final long FIRST_BLOCK_WITHIN_S = 3;
+    private static final int MAX_STREAMS = 16;
+    private static final int MAX_NOTES = 30;
+    private static final int MAX_NOTE_CHARS = 600;
+    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(8);
+    private static final long FIRST_BLOCK_TIMEOUT_S = 3;
     /** The timeout for reading a block. When it expires, the connection is closed and the client resumes. */
-    private static final Duration BLOCK_WITHIN = Duration.ofSeconds(30);
+    private static final Duration BLOCK_TIMEOUT = Duration.ofSeconds(30);
 
     private final ActorSystem<?> system;
     private final JobClient jobs;
@@ -112,14 +112,14 @@ public final class DownloadRoute {
     }
 
     private CompletionStage<Answer> open(JobView job, Query query) {
-        if (streams.get() >= MOST_STREAMS) {
+        if (streams.get() >= MAX_STREAMS) {
             return CompletableFuture.completedFuture(
-                    new Pending("this node is busy with " + MOST_STREAMS + " other downloads"));
+                    new Pending("this node is busy with " + MAX_STREAMS + " other downloads"));
         }
         return AskPattern.ask(
                 host,
                 replyTo -> new DownloadProtocol.Open(job, query.name(), query.dtype(), query.version(), replyTo),
-                OPEN_WITHIN,
+                OPEN_TIMEOUT,
                 system.scheduler());
     }
 
@@ -127,7 +127,7 @@ public final class DownloadRoute {
         return AskPattern.ask(
                 host,
                 replyTo -> new DownloadProtocol.Read(archive.version(), offset, replyTo),
-                BLOCK_WITHIN,
+                BLOCK_TIMEOUT,
                 system.scheduler());
     }
 
@@ -139,7 +139,7 @@ public final class DownloadRoute {
         return read(archive, query.offset())
                 .toCompletableFuture()
                 .completeOnTimeout(
-                        new Pending("the cluster is reading the files"), FIRST_BLOCK_WITHIN_S, TimeUnit.SECONDS)
+                        new Pending("the cluster is reading the files"), FIRST_BLOCK_TIMEOUT_S, TimeUnit.SECONDS)
                 .thenApply(answer ->
                         answer instanceof Block first ? stream(call, query, archive, first) : withoutArchive(answer));
     }
@@ -151,8 +151,8 @@ public final class DownloadRoute {
                 call.principal().name(),
                 query.offset(),
                 call.requestId());
-        long left = archive.bytes() - query.offset();
-        long blocks = (left + BLOCK - 1) / BLOCK;
+        long remainingBytes = archive.bytes() - query.offset();
+        long blocks = (remainingBytes + BLOCK - 1) / BLOCK;
         Source<ByteString, ?> body = Source.fromIterator(
                         () -> LongStream.range(1, blocks).iterator())
                 .mapAsync(BLOCKS_AHEAD, index -> read(archive, query.offset() + index * BLOCK))
@@ -168,13 +168,13 @@ public final class DownloadRoute {
                 : MediaTypes.APPLICATION_X_TAR.toContentType();
         HttpResponse response = HttpResponse.create()
                 .withEntity(
-                        HttpEntities.create(type, left + (query.checksums() ? blocks * Digest128.BYTES * 2 : 0), body))
+                        HttpEntities.create(type, remainingBytes + (query.checksums() ? blocks * Digest128.BYTES * 2 : 0), body))
                 .addHeader(RawHeader.create("Cache-Control", "no-store"))
                 .addHeader(RawHeader.create("Content-Disposition", "attachment; filename=\"" + call.job() + ".tar\""))
                 .addHeader(RawHeader.create("X-Archive-Version", archive.version()))
                 .addHeader(RawHeader.create("X-Archive-Bytes", Long.toString(archive.bytes())));
-        for (String note : archive.notes().stream().limit(MOST_NOTES).toList()) {
-            String shown = note.substring(0, Math.min(note.length(), NOTE_CHARACTERS));
+        for (String note : archive.notes().stream().limit(MAX_NOTES).toList()) {
+            String shown = note.substring(0, Math.min(note.length(), MAX_NOTE_CHARS));
             response = response.addHeader(
                     RawHeader.create("X-Archive-Note", URLEncoder.encode(shown, StandardCharsets.UTF_8)));
         }

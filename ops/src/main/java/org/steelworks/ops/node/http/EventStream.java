@@ -26,7 +26,7 @@ final class EventStream {
 
     private static final int READS_PER_SECOND = 100;
 
-    private static final ByteString BEAT = ByteString.fromString(": still here\n\n");
+    private static final ByteString KEEP_ALIVE = ByteString.fromString(": still here\n\n");
     private static final ByteString TOO_SLOW =
             ByteString.fromString(": too many events were missed, request the state again\n\n");
     private static final ByteString OPENING = ByteString.fromString("retry: 1000\n\n");
@@ -53,7 +53,7 @@ final class EventStream {
         Source<ByteString, NotUsed> bytes = Source.single(OPENING)
                 .concat(events.map(Event::bytes))
                 .recover(BufferOverflowException.class, () -> TOO_SLOW)
-                .keepAlive(HEARTBEAT, () -> BEAT);
+                .keepAlive(HEARTBEAT, () -> KEEP_ALIVE);
         // The connection closes when the stream ends. A client that stops reading is disconnected after
         // steel.http.idle-timeout.
         return HttpResponse.create()
@@ -63,34 +63,34 @@ final class EventStream {
     }
 
     /**
-     * Merges all changes within {@code every} into one event without data, for clients that reload everything on a
+     * Merges all changes within {@code interval} into one event without data, for clients that reload everything on a
      * change.
      *
      * <p>The interval grows with the number of clients, so that together they reload at most {@link #READS_PER_SECOND}
      * times a second. This limits the load on a machine that may also be training. At most one event is buffered for a
      * stalled client.
      *
-     * @param readers the shared count of connected clients
+     * @param clients the shared count of connected clients
      */
-    static Source<Event, NotUsed> merged(Source<StatusChange, NotUsed> changes, Duration every, AtomicInteger readers) {
-        int millis = Math.toIntExact(every.toMillis());
+    static Source<Event, NotUsed> merged(Source<StatusChange, NotUsed> changes, Duration interval, AtomicInteger clients) {
+        int millis = Math.toIntExact(interval.toMillis());
         return changes.conflate((older, newer) -> newer)
-                .throttle(millis, every, millis, change -> pause(millis, readers.get()), ThrottleMode.shaping())
+                .throttle(millis, interval, millis, change -> intervalMs(millis, clients.get()), ThrottleMode.shaping())
                 .map(change -> new Event(change.id(), "changed", ""))
                 .watchTermination((none, end) -> {
-                    readers.incrementAndGet();
-                    var unused = end.whenComplete((done, failure) -> readers.decrementAndGet());
+                    clients.incrementAndGet();
+                    var unused = end.whenComplete((done, failure) -> clients.decrementAndGet());
                     return none;
                 });
     }
 
     /** Returns the interval between one client's events in milliseconds, given the number of clients. */
-    static int pause(int asked, int readers) {
-        return Math.max(asked, readers * 1000 / READS_PER_SECOND);
+    static int intervalMs(int requestedMs, int clients) {
+        return Math.max(requestedMs, clients * 1000 / READS_PER_SECOND);
     }
 
     /** Returns the id after which the client resumes, or {@code fallback} if it sent no valid id. */
-    static long after(Call call, long fallback) {
+    static long lastEventId(Call call, long fallback) {
         return call.header("Last-Event-ID")
                 .filter(text -> text.matches("[0-9]{1,18}"))
                 .map(Long::parseLong)

@@ -25,7 +25,7 @@ import org.steelworks.ops.run.history.Sample;
 public final class HistoryRoutes {
 
     /** The number of samples per response. Each may be in a different shard, which is read in full. */
-    public static final int PAGE = 16;
+    public static final int PAGE_SIZE = 16;
 
     private static final Set<String> FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
 
@@ -77,7 +77,7 @@ public final class HistoryRoutes {
                                 Objects.requireNonNullElse(body.text("name"), job.id() + "@" + request.step()),
                                 body.integer("priority", 0),
                                 call.principal().owner())))
-                .thenComposeAsync(asked -> submit.submit(call, asked), blocking);
+                .thenComposeAsync(submission -> submit.submit(call, submission), blocking);
     }
 
     private static ForkRequest request(JsonBody body) {
@@ -113,7 +113,7 @@ public final class HistoryRoutes {
         int offset = (int) call.number("offset", 0, 0, Integer.MAX_VALUE);
         return jobs.job(call.job())
                 .thenCompose(job -> requireData(call, job))
-                .thenCompose(job -> read(new RunQuery.SamplePage(folder(job), step, offset, PAGE))
+                .thenCompose(job -> read(new RunQuery.SamplePage(folder(job), step, offset, PAGE_SIZE))
                         .thenApply(
                                 page -> new Samples(job, step, offset, page.total(), page.lastStep(), page.samples())));
     }

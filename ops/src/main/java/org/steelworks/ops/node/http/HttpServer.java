@@ -25,13 +25,13 @@ import scala.concurrent.duration.FiniteDuration;
 
 /** A bound HTTP server. */
 public final class HttpServer {
-    private static final Duration CLOSE_AFTER = Duration.ofSeconds(2);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
     /**
      * How long a connection stays open to send the error response after its request was cancelled. Pekko's default of
      * 0.1 s is too short on a busy machine.
      */
-    private static final FiniteDuration ANSWER_WITHIN = FiniteDuration.apply(5, TimeUnit.SECONDS);
+    private static final FiniteDuration CANCELLATION_DELAY = FiniteDuration.apply(5, TimeUnit.SECONDS);
 
     /** Limits the kernel's buffer for a stalled client, which could otherwise grow to megabytes. */
     private static final int SEND_BUFFER = 256 << 10;
@@ -45,7 +45,7 @@ public final class HttpServer {
     }
 
     /** Returns server settings that do not log malformed headers, which may contain a key or token. */
-    public static ServerSettings discreet(ActorSystem<?> system) {
+    public static ServerSettings withoutHeaderLogging(ActorSystem<?> system) {
         ServerSettings server = ServerSettings.create(system.classicSystem());
         return server.withParserSettings(server.getParserSettings().withIllegalHeaderWarnings(false));
     }
@@ -57,7 +57,7 @@ public final class HttpServer {
             ActorSystem<?> system,
             HttpSettings settings,
             Function<HttpRequest, CompletionStage<HttpResponse>> handler) {
-        ServerSettings server = discreet(system);
+        ServerSettings server = withoutHeaderLogging(system);
         List<Inet.SocketOption> options = new ArrayList<>();
         server.getSocketOptions().forEach(options::add);
         options.add(TcpSO.sendBufferSize(SEND_BUFFER));
@@ -66,7 +66,7 @@ public final class HttpServer {
         }
         server = server.withMaxConnections(settings.maxConnections())
                 .withSocketOptions(options)
-                .withStreamCancellationDelay(ANSWER_WITHIN)
+                .withStreamCancellationDelay(CANCELLATION_DELAY)
                 .withTimeouts(server.getTimeouts()
                         .withIdleTimeout(scala.concurrent.duration.Duration.fromNanos(
                                 settings.idleTimeout().toNanos())));
@@ -77,7 +77,7 @@ public final class HttpServer {
                     ConnectionContext.httpsServer(settings.tls().get()));
         }
         return builder.bind(handler)
-                .thenApply(binding -> new HttpServer(binding.addToCoordinatedShutdown(CLOSE_AFTER, system), settings));
+                .thenApply(binding -> new HttpServer(binding.addToCoordinatedShutdown(SHUTDOWN_TIMEOUT, system), settings));
     }
 
     /** Lets HTTPS listen at all addresses while plain HTTP keeps the same port on loopback. */

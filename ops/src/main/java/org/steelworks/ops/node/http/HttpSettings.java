@@ -49,7 +49,7 @@ public record HttpSettings(
                     + " loopback. Set it to a PKCS12 file with the server's key, or set steel.http.host to"
                     + " 127.0.0.1");
         }
-        return with(root, host, tls);
+        return forHost(root, host, tls);
     }
 
     /**
@@ -57,7 +57,7 @@ public record HttpSettings(
      *
      * @throws IllegalArgumentException naming the key, its value and what is allowed
      */
-    public static Optional<HttpSettings> outside(Config root) {
+    public static Optional<HttpSettings> external(Config root) {
         Config http = root.getConfig("steel.http");
         String host = http.getString(TLS_HOST);
         if (host.isEmpty()) {
@@ -73,10 +73,10 @@ public record HttpSettings(
             throw new IllegalArgumentException("steel.http.tls.host is " + host
                     + " and steel.http.tls.key-store is empty: set it to a PKCS12 file with the server's key");
         }
-        return Optional.of(with(root, host, tls));
+        return Optional.of(forHost(root, host, tls));
     }
 
-    private static HttpSettings with(Config root, String host, Optional<SSLContext> tls) {
+    private static HttpSettings forHost(Config root, String host, Optional<SSLContext> tls) {
         Config http = root.getConfig("steel.http");
         String bind = root.getString(NodeSettings.BIND);
         String advertised = bind.isEmpty() ? null : root.getString("steel.node.host");
@@ -84,27 +84,27 @@ public record HttpSettings(
                 host,
                 tls.isPresent() && host.equals(advertised) ? bind : host,
                 bind.equals("0.0.0.0") && http.getString(TLS_HOST).equals(advertised),
-                whole(http, "port", 0, 65_535),
+                intInRange(http, "port", 0, 65_535),
                 tls,
-                whole(http, "max-connections", 1, Integer.MAX_VALUE),
-                longer(http, "body-timeout", Duration.ZERO),
-                longer(http, "idle-timeout", EventStream.HEARTBEAT));
+                intInRange(http, "max-connections", 1, Integer.MAX_VALUE),
+                durationAbove(http, "body-timeout", Duration.ZERO),
+                durationAbove(http, "idle-timeout", EventStream.HEARTBEAT));
     }
 
-    private static int whole(Config http, String key, int least, int most) {
+    private static int intInRange(Config http, String key, int min, int max) {
         int value = http.getInt(key);
-        if (value < least || value > most) {
+        if (value < min || value > max) {
             throw new IllegalArgumentException(
-                    "steel.http." + key + " is " + value + ": give a value from " + least + " to " + most);
+                    "steel.http." + key + " is " + value + ": give a value from " + min + " to " + max);
         }
         return value;
     }
 
-    private static Duration longer(Config http, String key, Duration than) {
+    private static Duration durationAbove(Config http, String key, Duration lowerBound) {
         Duration value = http.getDuration(key);
-        if (value.compareTo(than) <= 0) {
+        if (value.compareTo(lowerBound) <= 0) {
             throw new IllegalArgumentException("steel.http." + key + " is " + value.toMillis()
-                    + " ms: it must be longer than " + than.toSeconds() + " s");
+                    + " ms: it must be longer than " + lowerBound.toSeconds() + " s");
         }
         return value;
     }

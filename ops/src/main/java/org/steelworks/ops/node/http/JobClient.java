@@ -27,25 +27,25 @@ import org.steelworks.ops.node.status.ClusterStateSource;
 record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system, ClusterStateSource state) {
     static final int MAX_PAGE = 200;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final long LAST_KNOWN_AFTER_S = 3;
 
     CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
-        return ask(command, PATIENCE);
+        return ask(command, TIMEOUT);
     }
 
     /** Sends a request with a custom timeout. */
-    CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
-        return orProblem(sent(command, patience));
+    CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration timeout) {
+        return orProblem(send(command, timeout));
     }
 
-    private CompletionStage<JobAnswer> sent(
-            Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
-        return AskPattern.ask(scheduler, command::apply, patience, system.scheduler());
+    private CompletionStage<JobAnswer> send(
+            Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration timeout) {
+        return AskPattern.ask(scheduler, command::apply, timeout, system.scheduler());
     }
 
-    private static CompletionStage<JobAnswer> orProblem(CompletionStage<JobAnswer> asked) {
-        return asked.handle((answer, failure) -> {
+    private static CompletionStage<JobAnswer> orProblem(CompletionStage<JobAnswer> reply) {
+        return reply.handle((answer, failure) -> {
             if (failure != null) {
                 throw failed(Futures.cause(failure));
             }
@@ -108,16 +108,16 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
     }
 
     private CompletionStage<JobAnswer> read(
-            Function<ActorRef<JobAnswer>, JobScheduler.Command> question,
+            Function<ActorRef<JobAnswer>, JobScheduler.Command> query,
             Function<List<JobView>, Optional<JobAnswer>> lastKnown) {
-        CompletionStage<JobAnswer> asked = sent(question, PATIENCE);
-        return orProblem(asked.toCompletableFuture()
-                .handle((answer, silence) -> Optional.ofNullable(answer))
+        CompletionStage<JobAnswer> reply = send(query, TIMEOUT);
+        return orProblem(reply.toCompletableFuture()
+                .handle((answer, failure) -> Optional.ofNullable(answer))
                 .completeOnTimeout(Optional.empty(), LAST_KNOWN_AFTER_S, TimeUnit.SECONDS)
                 .thenCompose(answer -> answer.isPresent()
                         ? CompletableFuture.completedFuture(answer)
                         : state.snapshot().thenApply(known -> lastKnown.apply(known.jobs())))
-                .thenCompose(answer -> answer.isPresent() ? CompletableFuture.completedFuture(answer.get()) : asked));
+                .thenCompose(answer -> answer.isPresent() ? CompletableFuture.completedFuture(answer.get()) : reply));
     }
 
     /**
@@ -129,7 +129,7 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
         if (key == null) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        return sent(replyTo -> new JobScheduler.Recall(submit.apply(replyTo)), PATIENCE)
+        return send(replyTo -> new JobScheduler.Recall(submit.apply(replyTo)), TIMEOUT)
                 .handle((answer, failure) -> {
                     if (failure != null) {
                         throw failed(Futures.cause(failure));

@@ -33,37 +33,37 @@ record JobList(JobClient jobs) {
         if (!order.equals("oldest") && !order.equals("newest")) {
             throw JsonBody.malformed("the query parameter order is '" + order + "'", "Give oldest or newest");
         }
-        String named = call.query().get("state");
-        JobId behind = after == null ? null : new JobId(after);
+        String stateFilter = call.query().get("state");
+        JobId cursor = after == null ? null : new JobId(after);
         boolean newest = order.equals("newest");
-        Set<JobState> states = states(named);
-        String same = "limit=" + limit + (newest ? "&order=newest" : "") + (named == null ? "" : "&state=" + named);
+        Set<JobState> states = states(stateFilter);
+        String baseQuery = "limit=" + limit + (newest ? "&order=newest" : "") + (stateFilter == null ? "" : "&state=" + stateFilter);
         // The scheduler can only continue after an existing job, and the cursor's job may have been deleted.
-        CompletionStage<Boolean> plain = named != null || newest
+        CompletionStage<Boolean> schedulerCanPage = stateFilter != null || newest
                 ? CompletableFuture.completedFuture(false)
-                : behind == null
+                : cursor == null
                         ? CompletableFuture.completedFuture(true)
-                        : jobs.job(behind).handle((job, failure) -> failure == null);
-        return plain.thenCompose(ask -> ask
-                ? jobs.page(behind, limit).thenApply(page -> answer(page.jobs(), page.next(), same))
-                : jobs.all().thenApply(all -> chosen(all, behind, newest, states, limit, same)));
+                        : jobs.job(cursor).handle((job, failure) -> failure == null);
+        return schedulerCanPage.thenCompose(useScheduler -> useScheduler
+                ? jobs.page(cursor, limit).thenApply(page -> response(page.jobs(), page.next(), baseQuery))
+                : jobs.all().thenApply(all -> filteredPage(all, cursor, newest, states, limit, baseQuery)));
     }
 
-    private static HttpResponse chosen(
-            List<JobView> all, JobId behind, boolean newest, Set<JobState> states, int limit, String query) {
-        long from = behind == null ? 0 : number(behind);
-        List<JobView> wanted = new ArrayList<>(all.stream()
+    private static HttpResponse filteredPage(
+            List<JobView> all, JobId cursor, boolean newest, Set<JobState> states, int limit, String query) {
+        long from = cursor == null ? 0 : number(cursor);
+        List<JobView> matching = new ArrayList<>(all.stream()
                 .filter(job -> from == 0 || (newest ? number(job.id()) < from : number(job.id()) > from))
                 .filter(job -> states.contains(job.state()))
                 .toList());
         if (newest) {
-            Collections.reverse(wanted);
+            Collections.reverse(matching);
         }
-        List<JobView> shown = wanted.subList(0, Math.min(limit, wanted.size()));
-        String next = shown.size() == wanted.size()
+        List<JobView> shown = matching.subList(0, Math.min(limit, matching.size()));
+        String next = shown.size() == matching.size()
                 ? null
                 : shown.get(shown.size() - 1).id().value();
-        return answer(shown, next, query);
+        return response(shown, next, query);
     }
 
     /** Returns the submission number at the end of an id, or 0 if there is none. */
@@ -72,12 +72,12 @@ record JobList(JobClient jobs) {
         return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : 0;
     }
 
-    private static Set<JobState> states(String named) {
-        if (named == null) {
+    private static Set<JobState> states(String stateFilter) {
+        if (stateFilter == null) {
             return EnumSet.allOf(JobState.class);
         }
         Set<JobState> states = EnumSet.noneOf(JobState.class);
-        for (String word : named.split(",", -1)) {
+        for (String word : stateFilter.split(",", -1)) {
             try {
                 states.add(JobState.valueOf(word.toUpperCase(Locale.ROOT)));
             } catch (IllegalArgumentException e) {
@@ -90,7 +90,7 @@ record JobList(JobClient jobs) {
         return states;
     }
 
-    private static HttpResponse answer(List<JobView> page, String next, String query) {
+    private static HttpResponse response(List<JobView> page, String next, String query) {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         ArrayNode list = body.putArray("jobs");
         page.forEach(job -> list.add(StatusJson.job(job)));

@@ -39,27 +39,27 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
 
     private CompletionStage<HttpResponse> get(Call call) {
         return jobs.job(call.job())
-                .thenApplyAsync(job -> Answers.json(200, verified(job, scored(job, StatusJson.job(job)))), blocking);
+                .thenApplyAsync(job -> Answers.json(200, withVerdicts(job, withScores(job, StatusJson.job(job)))), blocking);
     }
 
     /** Adds an evaluation's scores, if any. Results that are still being written appear in a later response. */
-    private static ObjectNode scored(JobView job, ObjectNode answer) {
+    private static ObjectNode withScores(JobView job, ObjectNode json) {
         if (RunKind.ofJob(job.kind()) == RunKind.EVAL) {
             try {
-                ObjectNode scores = answer.putObject("scores");
+                ObjectNode scores = json.putObject("scores");
                 EvalScores.read(Path.of(job.dir()))
                         .forEach((task, metrics) -> metrics.forEach(scores.putObject(task)::put));
             } catch (IOException e) {
                 LOG.warn("the scores of job {} cannot be read", job.id(), e);
             }
         }
-        return answer;
+        return json;
     }
 
     /** Adds a verification's verdicts so far. */
-    private static ObjectNode verified(JobView job, ObjectNode answer) {
+    private static ObjectNode withVerdicts(JobView job, ObjectNode json) {
         if (RunKind.ofJob(job.kind()) == RunKind.VERIFY) {
-            ArrayNode verdicts = answer.putArray("verdicts");
+            ArrayNode verdicts = json.putArray("verdicts");
             try {
                 for (VerifiedPart part : VerifyFolder.read(Path.of(job.dir()))) {
                     ObjectNode verdict = verdicts.addObject()
@@ -74,7 +74,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
                 LOG.warn("the verdicts of job {} cannot be read", job.id(), e);
             }
         }
-        return answer;
+        return json;
     }
 
     private CompletionStage<HttpResponse> delete(Call call) {

@@ -36,5 +36,5 @@ public interface RecipeCheck {
      * @param confined whether the node's hub token must not be used
      * @throws IOException if a file exceeds a limit of the process that reads it
      */
-    Found look(String recipe, String name, Path folder, boolean confined) throws IOException;
+    Found check(String recipe, String name, Path folder, boolean confined) throws IOException;
 }

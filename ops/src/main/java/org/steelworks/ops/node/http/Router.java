@@ -38,8 +38,8 @@ public final class Router {
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
     private static final long MAX_BODY = 1 << 20;
     private static final String BEARER = "Bearer ";
-    private static final int MAX_TOKEN = 512;
-    private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
+    private static final int MAX_TOKEN_CHARS = 512;
+    private static final Set<String> READ_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
     private final List<Endpoint> endpoints;
     private final List<Route> routes;
@@ -95,14 +95,14 @@ public final class Router {
                 .map(HttpHeader::value)
                 .filter(given -> given.matches("[A-Za-z0-9._-]{1,64}"))
                 .orElseGet(() -> requestPrefix + "-" + requests.incrementAndGet());
-        CompletionStage<HttpResponse> answer;
+        CompletionStage<HttpResponse> result;
         try {
-            answer = route(request, id);
+            result = route(request, id);
         } catch (RuntimeException e) {
             request.discardEntityBytes(materializer);
-            answer = CompletableFuture.failedFuture(e);
+            result = CompletableFuture.failedFuture(e);
         }
-        return answer.exceptionally(failure -> failed(request, id, failure))
+        return result.exceptionally(failure -> failed(request, id, failure))
                 .thenApply(response -> audited(request, id, response))
                 .thenApply(response -> response.addHeader(RawHeader.create("X-Request-Id", id))
                         .addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"))
@@ -111,7 +111,7 @@ public final class Router {
 
     private HttpResponse audited(HttpRequest request, String id, HttpResponse response) {
         String method = request.method().value();
-        if (!READING.contains(method)) {
+        if (!READ_METHODS.contains(method)) {
             audit.add(
                     bearer(request).flatMap(tokens::byToken).orElse(null),
                     method,
@@ -221,7 +221,7 @@ public final class Router {
     private static Optional<String> bearer(HttpRequest request) {
         return request.getHeader("Authorization")
                 .map(HttpHeader::value)
-                .filter(value -> value.startsWith(BEARER) && value.length() < MAX_TOKEN)
+                .filter(value -> value.startsWith(BEARER) && value.length() < MAX_TOKEN_CHARS)
                 .map(value -> value.substring(BEARER.length()).strip());
     }
 
@@ -236,14 +236,14 @@ public final class Router {
                     id,
                     cause);
         }
-        HttpResponse answer = pages.forRequest(request, problem, id)
+        HttpResponse result = pages.forRequest(request, problem, id)
                 .orElseGet(() -> Answers.problem(problem, request.getUri().path(), id));
-        return cause instanceof ProblemException known ? answer.addHeaders(known.headers()) : answer;
+        return cause instanceof ProblemException problemException ? result.addHeaders(problemException.headers()) : result;
     }
 
     static Problem problem(Throwable cause) {
-        if (cause instanceof ProblemException known) {
-            return known.problem();
+        if (cause instanceof ProblemException problemException) {
+            return problemException.problem();
         }
         if (cause instanceof TimeoutException) {
             return ErrorCode.UNAVAILABLE.problem(

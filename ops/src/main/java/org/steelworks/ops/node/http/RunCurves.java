@@ -14,13 +14,13 @@ import org.steelworks.ops.run.curves.StepMetrics;
 public final class RunCurves {
     private static final int MAX_OPEN = 64;
 
-    private final Map<String, MetricsHistory> open = new RecentMap<>(MAX_OPEN);
+    private final Map<String, MetricsHistory> histories = new RecentMap<>(MAX_OPEN);
 
     /** Returns a run's current step metrics, downsampled if there are many. */
     public List<StepMetrics> points(JobView job) {
         MetricsHistory history;
-        synchronized (open) {
-            history = open.computeIfAbsent(job.dir(), dir -> new MetricsHistory(Path.of(dir, RunFileReader.METRICS)));
+        synchronized (histories) {
+            history = histories.computeIfAbsent(job.dir(), dir -> new MetricsHistory(Path.of(dir, RunFileReader.METRICS)));
         }
         try {
             history.refresh();

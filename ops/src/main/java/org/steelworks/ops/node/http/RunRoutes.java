@@ -30,7 +30,7 @@ import org.steelworks.ops.run.curves.StepMetricsJson;
 final class RunRoutes {
     private static final int LOG_LIMIT = 1 << 20;
     private static final int LINE_LIMIT = 64 << 10;
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     private final JobClient jobs;
     private final RunCurves curves;
@@ -53,7 +53,7 @@ final class RunRoutes {
         long offset = call.number("offset", 0, 0, Long.MAX_VALUE);
         if (call.header("Accept").orElse("").contains("text/event-stream")
                 || "true".equals(call.query().get("follow"))) {
-            return follow(call, EventStream.after(call, offset));
+            return follow(call, EventStream.lastEventId(call, offset));
         }
         int limit = (int) call.number("limit", LOG_LIMIT, 1, LOG_LIMIT);
         return jobs.job(call.job())
@@ -76,7 +76,7 @@ final class RunRoutes {
         return jobs.job(call.job()).thenApply(job -> {
             Path file = Path.of(job.dir(), RunFileReader.LOG);
             Source<EventStream.Event, NotUsed> events = Source.unfoldAsync(
-                            new Following(offset, false), at -> next(call, file, at))
+                            new Following(offset, false), cursor -> next(call, file, cursor))
                     .mapConcat(lines -> lines);
             return EventStream.of(events);
         });
@@ -85,37 +85,37 @@ final class RunRoutes {
     private record Following(long offset, boolean ended) {}
 
     private CompletionStage<Optional<Pair<Following, List<EventStream.Event>>>> next(
-            Call call, Path file, Following at) {
-        if (at.ended()) {
+            Call call, Path file, Following cursor) {
+        if (cursor.ended()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         // Get the state before reading the file, so that the log is complete if the job has ended.
         return jobs.job(call.job())
                 .thenComposeAsync(
                         job -> {
-                            List<RunFileReader.Line> lines = RunFileReader.lines(file, at.offset(), LINE_LIMIT);
+                            List<RunFileReader.Line> lines = RunFileReader.lines(file, cursor.offset(), LINE_LIMIT);
                             if (!lines.isEmpty()) {
                                 List<EventStream.Event> events = lines.stream()
                                         .map(line -> new EventStream.Event(line.next(), "line", line.text()))
                                         .toList();
                                 long next = lines.get(lines.size() - 1).next();
-                                return given(new Following(next, false), events);
+                                return emit(new Following(next, false), events);
                             }
                             if (job.state().ended()) {
                                 String state = job.state().name().toLowerCase(Locale.ROOT);
-                                return given(
-                                        new Following(at.offset(), true),
-                                        List.of(new EventStream.Event(at.offset(), "end", state)));
+                                return emit(
+                                        new Following(cursor.offset(), true),
+                                        List.of(new EventStream.Event(cursor.offset(), "end", state)));
                             }
                             Executor later = CompletableFuture.delayedExecutor(
-                                    LOOK_AGAIN.toMillis(), TimeUnit.MILLISECONDS, blocking);
+                                    POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS, blocking);
                             return CompletableFuture.supplyAsync(
-                                    () -> Optional.of(Pair.create(at, List.<EventStream.Event>of())), later);
+                                    () -> Optional.of(Pair.create(cursor, List.<EventStream.Event>of())), later);
                         },
                         blocking);
     }
 
-    private static CompletionStage<Optional<Pair<Following, List<EventStream.Event>>>> given(
+    private static CompletionStage<Optional<Pair<Following, List<EventStream.Event>>>> emit(
             Following next, List<EventStream.Event> events) {
         return CompletableFuture.completedFuture(Optional.of(Pair.create(next, events)));
     }

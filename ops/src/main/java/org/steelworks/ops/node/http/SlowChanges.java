@@ -31,13 +31,13 @@ import org.steelworks.core.io.Futures;
  * and then a space every 10 s, which is valid before JSON and keeps the connection alive. A refusal after the headers
  * aborts the connection.
  *
- * <p>Only the node that received a change tracks it. A finished change is kept until about {@value #MOST} newer ones
+ * <p>Only the node that received a change tracks it. A finished change is kept until about {@value #MAX_CHANGES} newer ones
  * have arrived.
  */
 final class SlowChanges {
-    private static final int MOST = 200;
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final long LONGEST_WAIT = 30;
+    private static final int MAX_CHANGES = 200;
+    private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
+    private static final long MAX_WAIT_SECONDS = 30;
     private static final ByteString SPACE = ByteString.fromString(" ");
     private static final Pattern ASYNC = Pattern.compile("(^|[,;\\s])respond-async($|[,;\\s])");
     private static final Pattern WAIT = Pattern.compile("(^|[,;\\s])wait\\s*=\\s*\"?([0-9]{1,6})");
@@ -46,23 +46,23 @@ final class SlowChanges {
     private record Change(String id, JobId job, String kind, long beganNs, CompletableFuture<ObjectNode> end) {}
 
     private final Map<String, Change> changes = new LinkedHashMap<>();
-    private long next = System.currentTimeMillis();
+    private long nextId = System.currentTimeMillis();
 
     /** Starts a change, and returns the response to its request. */
-    CompletionStage<HttpResponse> answer(Call call, String kind, Supplier<CompletionStage<ObjectNode>> begin) {
-        Change change = keep(call.job(), kind, begin);
+    CompletionStage<HttpResponse> respond(Call call, String kind, Supplier<CompletionStage<ObjectNode>> begin) {
+        Change change = startAndTrack(call.job(), kind, begin);
         String preferences = call.header("Prefer").orElse("");
         boolean async = ASYNC.matcher(preferences).find();
         Matcher wait = WAIT.matcher(preferences);
-        long seconds = !async ? PATIENCE.toSeconds() : wait.find() ? Math.min(LONGEST_WAIT, number(wait)) : 0;
-        return settled(change.end(), seconds).thenCompose(done -> {
+        long seconds = !async ? KEEP_ALIVE_INTERVAL.toSeconds() : wait.find() ? Math.min(MAX_WAIT_SECONDS, number(wait)) : 0;
+        return completesWithin(change.end(), seconds).thenCompose(done -> {
             if (done) {
-                return change.end().thenApply(told -> Answers.json(202, told));
+                return change.end().thenApply(value -> Answers.json(202, value));
             }
-            HttpResponse later = async
+            HttpResponse pendingResponse = async
                     ? Answers.json(202, json(change))
                     : whenDone(change.end()).withStatus(202);
-            return CompletableFuture.completedFuture(later.addHeader(RawHeader.create("Location", place(change))));
+            return CompletableFuture.completedFuture(pendingResponse.addHeader(RawHeader.create("Location", location(change))));
         });
     }
 
@@ -71,35 +71,35 @@ final class SlowChanges {
     }
 
     /** Returns whether the future completes, successfully or not, within the given number of seconds. */
-    private static CompletableFuture<Boolean> settled(CompletableFuture<?> end, long seconds) {
+    private static CompletableFuture<Boolean> completesWithin(CompletableFuture<?> result, long seconds) {
         return seconds == 0
-                ? CompletableFuture.completedFuture(end.isDone())
-                : end.handle((told, failure) -> true).completeOnTimeout(false, seconds, TimeUnit.SECONDS);
+                ? CompletableFuture.completedFuture(result.isDone())
+                : result.handle((value, failure) -> true).completeOnTimeout(false, seconds, TimeUnit.SECONDS);
     }
 
-    private static HttpResponse whenDone(CompletableFuture<ObjectNode> end) {
+    private static HttpResponse whenDone(CompletableFuture<ObjectNode> result) {
         Source<ByteString, NotUsed> body = Source.single(SPACE)
-                .concat(Source.completionStage(end.thenApply(
-                        told -> ByteString.fromArray(told.toString().getBytes(StandardCharsets.UTF_8)))))
-                .keepAlive(PATIENCE, () -> SPACE);
+                .concat(Source.completionStage(result.thenApply(
+                        value -> ByteString.fromArray(value.toString().getBytes(StandardCharsets.UTF_8)))))
+                .keepAlive(KEEP_ALIVE_INTERVAL, () -> SPACE);
         return HttpResponse.create()
                 .withEntity(HttpEntities.createChunked(ContentTypes.APPLICATION_JSON, body))
                 .addHeader(RawHeader.create("Cache-Control", "no-store"));
     }
 
-    private synchronized Change keep(JobId job, String kind, Supplier<CompletionStage<ObjectNode>> begin) {
+    private synchronized Change startAndTrack(JobId job, String kind, Supplier<CompletionStage<ObjectNode>> begin) {
         Iterator<Change> oldest = changes.values().iterator();
-        while (changes.size() >= MOST && oldest.hasNext()) {
+        while (changes.size() >= MAX_CHANGES && oldest.hasNext()) {
             if (oldest.next().end().isDone()) {
                 oldest.remove();
             }
         }
-        if (changes.size() >= MOST) {
+        if (changes.size() >= MAX_CHANGES) {
             throw ErrorCode.UNAVAILABLE.exception(
-                    MOST + " data changes are in progress on this node", "Try again when some have finished");
+                    MAX_CHANGES + " data changes are in progress on this node", "Try again when some have finished");
         }
         Change change = new Change(
-                Long.toString(next++, Character.MAX_RADIX),
+                Long.toString(nextId++, Character.MAX_RADIX),
                 job,
                 kind,
                 System.nanoTime(),
@@ -132,19 +132,19 @@ final class SlowChanges {
             return body.put("state", "working").put("seconds", seconds);
         }
         return change.end()
-                .handle((told, failure) -> {
+                .handle((value, failure) -> {
                     if (failure == null) {
-                        body.put("state", "done").set("result", told);
+                        body.put("state", "done").set("result", value);
                     } else {
                         Problem problem = Router.problem(Futures.cause(failure));
-                        body.put("state", "refused").set("problem", problem.json(place(change), change.id()));
+                        body.put("state", "refused").set("problem", problem.json(location(change), change.id()));
                     }
                     return body;
                 })
                 .join();
     }
 
-    private static String place(Change change) {
+    private static String location(Change change) {
         return "/api/v1/jobs/" + change.job() + "/changes/" + change.id();
     }
 }

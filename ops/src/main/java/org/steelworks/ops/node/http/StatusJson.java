@@ -45,7 +45,7 @@ final class StatusJson {
             ObjectNode summary = jobs.addObject()
                     .put("id", job.id().value())
                     .put("kind", job.kind())
-                    .put("state", word(job.state()))
+                    .put("state", lowercaseName(job.state()))
                     .put("reason", job.reason())
                     .put("step", job.step())
                     .put("steps", job.steps())
@@ -55,16 +55,16 @@ final class StatusJson {
                     .put("lost_steps", job.lostSteps());
             ReasonJson.put(summary, job.cause());
         }
-        root.set("attention", attentions(snapshot.attentions()));
+        root.set("attention", alerts(snapshot.alerts()));
         ArrayNode nodes = root.putArray("nodes");
         snapshot.nodes().forEach(node -> nodes.add(node(node)));
-        programs(snapshot, nodes);
+        addAddressesAndBuilds(snapshot, nodes);
         ArrayNode missing = root.putArray("missing_nodes");
         for (KnownNode node : snapshot.missing()) {
             ObjectNode entry = missing.addObject()
                     .put("name", node.name())
                     .put("address", node.address())
-                    .put("status", word(node.state()))
+                    .put("status", lowercaseName(node.state()))
                     .put("since", node.sinceMs() == 0 ? null : time(node.sinceMs()));
             node.roles().forEach(entry.putArray("roles")::add);
         }
@@ -76,18 +76,18 @@ final class StatusJson {
         return run == null ? null : run.secondsLeft(job);
     }
 
-    private static ArrayNode attentions(List<Attention> attentions) {
+    private static ArrayNode alerts(List<Attention> alerts) {
         ArrayNode out = JSON.arrayNode();
-        for (Attention attention : attentions) {
+        for (Attention alert : alerts) {
             ObjectNode entry = out.addObject()
-                    .put("kind", attention.kind().key())
-                    .put("severity", word(attention.kind().severity()))
-                    .put("subject", attention.subject())
-                    .put("since", time(attention.sinceMs()))
-                    .put("message", AttentionWords.ENGLISH.sentence(attention))
-                    .put("reason", attention.detail().english())
-                    .put("hint", AttentionWords.ENGLISH.toDo(attention));
-            ReasonJson.put(entry, attention.detail());
+                    .put("kind", alert.kind().key())
+                    .put("severity", lowercaseName(alert.kind().severity()))
+                    .put("subject", alert.subject())
+                    .put("since", time(alert.sinceMs()))
+                    .put("message", AttentionWords.ENGLISH.sentence(alert))
+                    .put("reason", alert.detail().english())
+                    .put("hint", AttentionWords.ENGLISH.advice(alert));
+            ReasonJson.put(entry, alert.detail());
         }
         return out;
     }
@@ -123,7 +123,7 @@ final class StatusJson {
     }
 
     /** Adds each node's member address, and whether its build differs from the control node's. */
-    private static void programs(ClusterSnapshot snapshot, ArrayNode nodes) {
+    private static void addAddressesAndBuilds(ClusterSnapshot snapshot, ArrayNode nodes) {
         Map<String, String> addresses = new HashMap<>();
         snapshot.members().forEach(member -> addresses.put(member.node(), member.address()));
         Set<String> otherBuilds = BuildRule.others(snapshot.members(), snapshot.nodes());
@@ -150,7 +150,7 @@ final class StatusJson {
                 .put("pid", worker.pid())
                 .put("device", worker.device())
                 .put("job", worker.job())
-                .put("state", word(worker.state()))
+                .put("state", lowercaseName(worker.state()))
                 .put("step", worker.step())
                 .put("generation", worker.generation())
                 .put("restarts", worker.restarts())
@@ -162,7 +162,7 @@ final class StatusJson {
                 .put("id", job.id().value())
                 .put("name", job.name())
                 .put("kind", job.kind())
-                .put("state", word(job.state()))
+                .put("state", lowercaseName(job.state()))
                 .put("reason", job.reason())
                 .put("priority", job.priority())
                 .put("step", job.step())
@@ -206,7 +206,7 @@ final class StatusJson {
                 .put("path", actor.path())
                 .put("role", actor.role())
                 .put("node", actor.node())
-                .put("state", word(actor.state()))
+                .put("state", lowercaseName(actor.state()))
                 .put("mailbox", actor.mailbox())
                 .put("restarts", actor.restarts())
                 .put("last_progress", actor.progressMs() == 0 ? null : time(actor.progressMs()))
@@ -239,14 +239,14 @@ final class StatusJson {
             value = event(event);
         } else if (change.value() instanceof List<?> all) {
             value = change.subject() == StatusChange.Subject.ATTENTION
-                    ? attentions(all.stream().map(Attention.class::cast).toList())
+                    ? alerts(all.stream().map(Attention.class::cast).toList())
                     : members(all.stream().map(ClusterView.Member.class::cast).toList());
         }
         root.set("value", value);
         return root;
     }
 
-    private static String word(Enum<?> state) {
+    private static String lowercaseName(Enum<?> state) {
         return state.name().toLowerCase(Locale.ROOT);
     }
 

@@ -30,7 +30,7 @@ import org.steelworks.ops.node.access.AllowedRecipe;
 record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement confinement, Executor blocking) {
     private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
     /** A submit may wait for several child processes. Clients wait for 60 s. */
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(55);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(55);
 
     /** A submission as the caller sent it, with the recipe's text. */
     record Request(
@@ -42,7 +42,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
             String name,
             int priority,
             JobOwner owner) {
-        AllowedRecipe unlimited() {
+        AllowedRecipe unrestricted() {
             return new AllowedRecipe(folder, null);
         }
 
@@ -73,7 +73,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
         String folder = body.text("folder");
         Path base = folder != null ? JsonBody.absolute(folder) : isText ? nodeDir : parent(file);
         String key = call.header("Idempotency-Key").orElse(null);
-        String called = isText ? "recipe" : file.toString();
+        String recipeName = isText ? "recipe" : file.toString();
         String dir = body.text("dir");
         String name = body.text("name");
         int priority = body.integer("priority", 0);
@@ -82,7 +82,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
                 ? CompletableFuture.completedFuture(recipe)
                 : confinement.check(call, () -> content(file), access -> access.recipeText(file));
         return text.thenCompose(
-                content -> submit(call, new Request(key, content, called, base, dir, name, priority, owner)));
+                content -> submit(call, new Request(key, content, recipeName, base, dir, name, priority, owner)));
     }
 
     /**
@@ -90,12 +90,12 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
      * longer read them.
      */
     CompletionStage<HttpResponse> submit(Call call, Request request) {
-        call.allow(ANSWER_WITHIN);
-        return jobs.recall(request.key(), replyTo -> request.submit(request.unlimited(), replyTo))
+        call.setTimeout(RESPONSE_TIMEOUT);
+        return jobs.recall(request.key(), replyTo -> request.submit(request.unrestricted(), replyTo))
                 .thenCompose(earlier -> {
-                    if (earlier.orElse(null) instanceof JobAnswer.Accepted same) {
+                    if (earlier.orElse(null) instanceof JobAnswer.Accepted existing) {
                         return CompletableFuture.completedFuture(
-                                accepted(same, new RecipeCheck.Found(List.of(), List.of())));
+                                accepted(existing, new RecipeCheck.Found(List.of(), List.of())));
                     }
                     return authorized(call, request)
                             .exceptionally(refusal -> {
@@ -110,7 +110,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
 
     /** Nothing that the recipe names is opened before this has succeeded. */
     private CompletionStage<AllowedRecipe> authorized(Call call, Request request) {
-        return confinement.check(call, request::unlimited, access -> {
+        return confinement.check(call, request::unrestricted, access -> {
             confinement.requirePriority(call, request.priority());
             return access.requireRecipe(request.text(), request.called(), request.folder(), jobFolder(request.dir()));
         });
@@ -133,17 +133,17 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
      *     recipes.
      */
     private CompletionStage<HttpResponse> send(Request request, AllowedRecipe allowed, boolean knownKey) {
-        RecipeCheck.Found found = look(request, allowed.folder());
-        if (!found.missing().isEmpty() && !knownKey) {
-            throw ErrorCode.FILES_MISSING.exception(String.join("\n", found.missing()), "Nothing was submitted");
+        RecipeCheck.Found checkResult = checkFiles(request, allowed.folder());
+        if (!checkResult.missing().isEmpty() && !knownKey) {
+            throw ErrorCode.FILES_MISSING.exception(String.join("\n", checkResult.missing()), "Nothing was submitted");
         }
         return jobs.ask(replyTo -> request.submit(allowed, replyTo))
-                .thenApply(answer -> accepted((JobAnswer.Accepted) answer, found));
+                .thenApply(answer -> accepted((JobAnswer.Accepted) answer, checkResult));
     }
 
-    private RecipeCheck.Found look(Request request, Path folder) {
+    private RecipeCheck.Found checkFiles(Request request, Path folder) {
         try {
-            return check.look(
+            return check.check(
                     request.text(), request.called(), folder, request.owner().confined());
         } catch (IOException e) {
             throw invalid(Futures.message(e));
@@ -153,20 +153,20 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
         }
     }
 
-    private static ProblemException invalid(String why) {
-        return Problem.of(new JobAnswer.Refused(JobAnswer.Cause.INVALID_RECIPE, why, "Nothing was submitted"))
+    private static ProblemException invalid(String reason) {
+        return Problem.of(new JobAnswer.Refused(JobAnswer.Cause.INVALID_RECIPE, reason, "Nothing was submitted"))
                 .exception();
     }
 
-    private static HttpResponse accepted(JobAnswer.Accepted accepted, RecipeCheck.Found found) {
-        ObjectNode told = StatusJson.job(accepted.job());
-        if (accepted.created() && !found.unchecked().isEmpty()) {
-            found.unchecked().forEach(told.putArray("unchecked")::add);
+    private static HttpResponse accepted(JobAnswer.Accepted accepted, RecipeCheck.Found checkResult) {
+        ObjectNode body = StatusJson.job(accepted.job());
+        if (accepted.created() && !checkResult.unchecked().isEmpty()) {
+            checkResult.unchecked().forEach(body.putArray("unchecked")::add);
         }
-        if (accepted.created() && !found.examples().isEmpty()) {
-            told.putArray("examples").addAll(found.examples());
+        if (accepted.created() && !checkResult.examples().isEmpty()) {
+            body.putArray("examples").addAll(checkResult.examples());
         }
-        return Answers.json(accepted.created() ? 202 : 200, told)
+        return Answers.json(accepted.created() ? 202 : 200, body)
                 .addHeader(RawHeader.create(
                         "Location", "/api/v1/jobs/" + accepted.job().id()));
     }

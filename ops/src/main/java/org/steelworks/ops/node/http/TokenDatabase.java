@@ -23,7 +23,7 @@ final class TokenDatabase {
     private static final String PAGE_KEY = "page-key";
     private static final String LAST_TABLE = "steel_secrets";
     /** The columns that tables from earlier releases lack, with their types. */
-    private static final Map<String, String> COLUMNS =
+    private static final Map<String, String> ADDED_COLUMNS =
             Map.of("most_jobs", "INTEGER", "most_workers", "INTEGER", "upload_bytes", "BIGINT");
 
     private static final String[] TABLES = {
@@ -60,7 +60,7 @@ final class TokenDatabase {
     }
 
     Known read() throws SQLException {
-        return connected(connection -> {
+        return withConnection(connection -> {
             Map<String, TokenEntry> valid = new LinkedHashMap<>();
             Set<String> revoked = new HashSet<>();
             try (Statement statement = connection.createStatement();
@@ -93,7 +93,7 @@ final class TokenDatabase {
     }
 
     void add(TokenEntry entry) throws SQLException {
-        connected(connection -> {
+        withConnection(connection -> {
             try (PreparedStatement insert =
                     connection.prepareStatement("INSERT INTO steel_tokens (token_sha256, token_name, token_role,"
                             + " expires_ms, created_ms, made_by, most_jobs, most_workers, upload_bytes)"
@@ -113,7 +113,7 @@ final class TokenDatabase {
     }
 
     void revoke(String sha256, long nowMs) throws SQLException {
-        connected(connection -> {
+        withConnection(connection -> {
             try (PreparedStatement update = connection.prepareStatement(
                     "UPDATE steel_tokens SET revoked_ms = ? WHERE token_sha256 = ? AND revoked_ms IS NULL")) {
                 update.setLong(1, nowMs);
@@ -123,9 +123,9 @@ final class TokenDatabase {
         });
     }
 
-    /** Returns the cluster's key for dashboard cookies. Stores {@code own} as that key if there is none yet. */
-    String pageKey(String own) throws SQLException {
-        return connected(connection -> {
+    /** Returns the cluster's key for dashboard cookies. Stores {@code localKey} as that key if there is none yet. */
+    String pageKey(String localKey) throws SQLException {
+        return withConnection(connection -> {
             String found = secret(connection);
             if (found != null) {
                 return found;
@@ -133,10 +133,10 @@ final class TokenDatabase {
             try (PreparedStatement insert =
                     connection.prepareStatement("INSERT INTO steel_secrets (secret_name, secret) VALUES (?, ?)")) {
                 insert.setString(1, PAGE_KEY);
-                insert.setString(2, own);
+                insert.setString(2, localKey);
                 insert.executeUpdate();
             }
-            return own;
+            return localKey;
         });
     }
 
@@ -150,7 +150,7 @@ final class TokenDatabase {
         }
     }
 
-    private <T> T connected(Work<T> work) throws SQLException {
+    private <T> T withConnection(Work<T> work) throws SQLException {
         Properties login = new Properties();
         login.setProperty("user", database.user());
         login.setProperty("password", database.password());
@@ -160,7 +160,7 @@ final class TokenDatabase {
         }
         try (Connection connection = DriverManager.getConnection(database.url(), login)) {
             if (!hasTables) {
-                makeTables(connection);
+                ensureSchema(connection);
                 hasTables = true;
             }
             return work.with(connection);
@@ -170,17 +170,17 @@ final class TokenDatabase {
     /**
      * Creates missing tables and columns. Checks first, because the database user may lack permission to create them.
      */
-    private static void makeTables(Connection connection) throws SQLException {
-        DatabaseMetaData known = connection.getMetaData();
+    private static void ensureSchema(Connection connection) throws SQLException {
+        DatabaseMetaData metadata = connection.getMetaData();
         try (Statement statement = connection.createStatement();
-                ResultSet tables = known.getTables(null, null, cased(known, LAST_TABLE), null)) {
+                ResultSet tables = metadata.getTables(null, null, inStoredCase(metadata, LAST_TABLE), null)) {
             if (tables.next()) {
-                for (String column : COLUMNS.keySet()) {
+                for (String column : ADDED_COLUMNS.keySet()) {
                     try (ResultSet found =
-                            known.getColumns(null, null, cased(known, "steel_tokens"), cased(known, column))) {
+                            metadata.getColumns(null, null, inStoredCase(metadata, "steel_tokens"), inStoredCase(metadata, column))) {
                         if (!found.next()) {
                             statement.execute("ALTER TABLE steel_tokens ADD COLUMN IF NOT EXISTS " + column + " "
-                                    + COLUMNS.get(column) + " DEFAULT 0 NOT NULL");
+                                    + ADDED_COLUMNS.get(column) + " DEFAULT 0 NOT NULL");
                         }
                     }
                 }
@@ -192,7 +192,7 @@ final class TokenDatabase {
         }
     }
 
-    private static String cased(DatabaseMetaData known, String name) throws SQLException {
-        return known.storesUpperCaseIdentifiers() ? name.toUpperCase(Locale.ROOT) : name;
+    private static String inStoredCase(DatabaseMetaData metadata, String name) throws SQLException {
+        return metadata.storesUpperCaseIdentifiers() ? name.toUpperCase(Locale.ROOT) : name;
     }
 }

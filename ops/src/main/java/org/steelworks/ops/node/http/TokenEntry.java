@@ -25,7 +25,7 @@ record TokenEntry(
         long uploadBytes) {
     private static final int ID_DIGITS = 12;
     private static final long LEEWAY_MS = 60_000;
-    private static final long KEPT_MS = 7 * 86_400_000L;
+    private static final long RETENTION_MS = 7 * 86_400_000L;
 
     /** The token's public id. It is the same on every node, and does not help to guess the token. */
     String id() {
@@ -41,7 +41,7 @@ record TokenEntry(
      * Whether the entry may be deleted. Expired entries are kept for a week, so that they work again once a wrong clock
      * is corrected.
      */
-    boolean forgotten(long nowMs) {
-        return expiresMs < nowMs - KEPT_MS;
+    boolean purgeable(long nowMs) {
+        return expiresMs < nowMs - RETENTION_MS;
     }
 }

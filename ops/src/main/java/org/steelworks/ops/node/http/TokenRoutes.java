@@ -23,7 +23,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
     private static final Set<String> FIELDS =
             Set.of("name", "role", "expires_seconds", "jobs", "workers", "upload_bytes");
     private static final int NEVER = Integer.MAX_VALUE;
-    private static final int MOST_SECONDS = (int) Duration.ofDays(3650).toSeconds();
+    private static final int MAX_SECONDS = (int) Duration.ofDays(3650).toSeconds();
 
     /** An operation that blocks on the disk and the database. */
     @FunctionalInterface
@@ -34,7 +34,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
     List<Endpoint> endpoints() {
         return List.of(
                 Endpoint.get(TOKENS, Role.ADMIN, this::list),
-                Endpoint.post(TOKENS, Role.ADMIN, this::make),
+                Endpoint.post(TOKENS, Role.ADMIN, this::create),
                 Endpoint.delete(TOKENS + "/{id}", Role.ADMIN, this::revoke));
     }
 
@@ -45,7 +45,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
         return CompletableFuture.completedFuture(Answers.json(200, body));
     }
 
-    private CompletionStage<HttpResponse> make(Call call) {
+    private CompletionStage<HttpResponse> create(Call call) {
         JsonBody body = JsonBody.of(call).only(FIELDS);
         String name = body.text("name");
         // letters of every language, and no control characters
@@ -56,28 +56,28 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
         }
         Role role = role(body.text("role"));
         int seconds = body.integer("expires_seconds", NEVER);
-        if (seconds != NEVER && (seconds < 1 || seconds > MOST_SECONDS)) {
+        if (seconds != NEVER && (seconds < 1 || seconds > MAX_SECONDS)) {
             throw JsonBody.malformed(
                     "expires_seconds is " + seconds,
-                    "Give 1 to " + MOST_SECONDS + ", or leave it out for a token that never expires");
+                    "Give 1 to " + MAX_SECONDS + ", or leave it out for a token that never expires");
         }
         Duration validFor = seconds == NEVER ? null : Duration.ofSeconds(seconds);
-        JobOwner owner = new JobOwner(name, most(body, "jobs"), most(body, "workers"));
+        JobOwner owner = new JobOwner(name, limit(body, "jobs"), limit(body, "workers"));
         long uploadBytes = uploadBytes(body.path("upload_bytes"));
-        String by = call.principal().name();
-        return waiting(() -> {
-            Tokens.Made made = tokens.make(owner, role, validFor, by, uploadBytes);
-            return Answers.json(201, json(made.entry()).put("token", made.token()))
+        String createdBy = call.principal().name();
+        return runBlocking(() -> {
+            Tokens.Made issued = tokens.create(owner, role, validFor, createdBy, uploadBytes);
+            return Answers.json(201, json(issued.entry()).put("token", issued.token()))
                     .addHeader(RawHeader.create(
-                            "Location", TOKENS + "/" + made.entry().id()));
+                            "Location", TOKENS + "/" + issued.entry().id()));
         });
     }
 
     private CompletionStage<HttpResponse> revoke(Call call) {
-        return waiting(() -> Answers.json(200, json(tokens.revoke(call.params().get("id")))));
+        return runBlocking(() -> Answers.json(200, json(tokens.revoke(call.params().get("id")))));
     }
 
-    private CompletionStage<HttpResponse> waiting(Work work) {
+    private CompletionStage<HttpResponse> runBlocking(Work work) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
@@ -90,12 +90,12 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
     }
 
     /** Reads a concurrency limit. Returns 0, meaning no limit, if the field is absent. */
-    private static int most(JsonBody body, String field) {
-        int most = body.integer(field, 0);
-        if (most < 0) {
-            throw JsonBody.malformed(field + " is " + most, "Give 1 or more, or leave it out for no limit");
+    private static int limit(JsonBody body, String field) {
+        int limit = body.integer(field, 0);
+        if (limit < 0) {
+            throw JsonBody.malformed(field + " is " + limit, "Give 1 or more, or leave it out for no limit");
         }
-        return most;
+        return limit;
     }
 
     private static long uploadBytes(JsonNode given) {

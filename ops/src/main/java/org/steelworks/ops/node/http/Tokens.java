@@ -40,9 +40,9 @@ import org.steelworks.core.job.JobSettings;
 public final class Tokens {
     private static final Logger LOG = LoggerFactory.getLogger(Tokens.class);
     private static final int SECRET_BYTES = 32;
-    private static final Duration AGREE_EVERY = Duration.ofSeconds(5);
+    private static final Duration SYNC_INTERVAL = Duration.ofSeconds(5);
     /** The number of tokens is limited because every request is compared with all of them. */
-    private static final int MOST = 1000;
+    private static final int MAX_TOKENS = 1000;
 
     /** The authenticated caller. */
     public record Principal(String name, Role role, JobOwner owner) {}
@@ -57,8 +57,8 @@ public final class Tokens {
     /** Null until a database is attached. */
     private TokenDatabase database;
 
-    private boolean agreed;
-    private boolean away;
+    private boolean synced;
+    private boolean databaseDown;
 
     private Tokens(TokenFile file, Clock clock, SecureRandom random, TokenFile.Stored stored) {
         this.file = file;
@@ -81,7 +81,7 @@ public final class Tokens {
         }
         Tokens tokens = new Tokens(file, clock, random, new TokenFile.Stored(secret(random), List.of()));
         file.writeAdmin(
-                tokens.make(new JobOwner("admin", 0, 0), Role.ADMIN, null, null).token());
+                tokens.create(new JobOwner("admin", 0, 0), Role.ADMIN, null, null).token());
         return tokens;
     }
 
@@ -96,20 +96,20 @@ public final class Tokens {
      *
      * @param node the name of this node
      */
-    public void shareIn(JobSettings.Database known, String node, ActorSystem<?> system) {
+    public void startSyncing(JobSettings.Database settings, String node, ActorSystem<?> system) {
         // An H2 file is not treated as shared: it belongs to one node, and other local users may be able to read it.
-        keepIn(new TokenDatabase(known, known.kind() != JobSettings.Database.Kind.H2));
+        attachDatabase(new TokenDatabase(settings, settings.kind() != JobSettings.Database.Kind.H2));
         system.scheduler()
                 .scheduleWithFixedDelay(
                         Duration.ZERO,
-                        AGREE_EVERY,
-                        () -> agree(node),
+                        SYNC_INTERVAL,
+                        () -> sync(node),
                         system.dispatchers().lookup(DispatcherSelector.blocking()));
     }
 
-    synchronized void keepIn(TokenDatabase next) {
+    synchronized void attachDatabase(TokenDatabase next) {
         database = next;
-        agreed = false;
+        synced = false;
     }
 
     /** Returns the unexpired tokens in creation order. */
@@ -120,18 +120,18 @@ public final class Tokens {
     }
 
     /** Returns the valid tokens, and the most recently expired ones in case the clock has jumped. */
-    private List<TokenEntry> kept() {
+    private List<TokenEntry> retained() {
         return stored.tokens().stream()
-                .filter(entry -> !entry.forgotten(clock.millis()))
+                .filter(entry -> !entry.purgeable(clock.millis()))
                 .sorted(Comparator.comparingLong(TokenEntry::expiresMs).reversed())
-                .limit(2L * MOST)
+                .limit(2L * MAX_TOKENS)
                 .sorted(Comparator.comparingLong(TokenEntry::createdMs).thenComparing(TokenEntry::sha256))
                 .toList();
     }
 
     /** Makes a token with the default upload quota. */
-    Made make(JobOwner owner, Role role, Duration validFor, String madeBy) throws IOException {
-        return make(owner, role, validFor, madeBy, 0);
+    Made create(JobOwner owner, Role role, Duration validFor, String madeBy) throws IOException {
+        return create(owner, role, validFor, madeBy, 0);
     }
 
     /**
@@ -143,16 +143,16 @@ public final class Tokens {
      * @param uploadBytes the upload quota, or 0 for the default
      * @throws ProblemException if the name is taken, there are too many tokens, or the database is unavailable
      */
-    synchronized Made make(JobOwner owner, Role role, Duration validFor, String madeBy, long uploadBytes)
+    synchronized Made create(JobOwner owner, Role role, Duration validFor, String madeBy, long uploadBytes)
             throws IOException {
         String name = owner.name();
-        List<TokenEntry> entries = new ArrayList<>(kept());
+        List<TokenEntry> entries = new ArrayList<>(retained());
         List<TokenEntry> valid = valid();
         if (valid.stream().anyMatch(entry -> entry.name().equals(name))) {
             throw ErrorCode.TOKEN_REFUSED.exception(
                     "a token named '" + name + "' already exists", "Choose another name, or revoke that token first");
         }
-        if (valid.size() >= MOST) {
+        if (valid.size() >= MAX_TOKENS) {
             throw ErrorCode.TOKEN_REFUSED.exception(
                     "there are " + valid.size() + " tokens, which is the limit", "Revoke some");
         }
@@ -161,9 +161,9 @@ public final class Tokens {
         long expires = validFor == null ? Long.MAX_VALUE : now + validFor.toMillis();
         TokenEntry entry = new TokenEntry(
                 name, role, Sha256.of(token), expires, now, madeBy, owner.jobs(), owner.workers(), uploadBytes);
-        inDatabase(known -> known.add(entry));
+        inDatabase(db -> db.add(entry));
         entries.add(entry);
-        keep(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
+        persist(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
         return new Made(token, entry);
     }
 
@@ -173,7 +173,7 @@ public final class Tokens {
      * @throws ProblemException if the token does not exist or is the last admin token, or the database is unavailable
      */
     synchronized TokenEntry revoke(String id) throws IOException {
-        List<TokenEntry> entries = new ArrayList<>(kept());
+        List<TokenEntry> entries = new ArrayList<>(retained());
         TokenEntry revoked = valid().stream()
                 .filter(entry -> entry.id().equals(id))
                 .findFirst()
@@ -185,15 +185,15 @@ public final class Tokens {
                     "the token '" + revoked.name() + "' is the last admin token",
                     "Create another token with the role admin first");
         }
-        inDatabase(known -> known.revoke(revoked.sha256(), clock.millis()));
-        keep(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
+        inDatabase(db -> db.revoke(revoked.sha256(), clock.millis()));
+        persist(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
         return revoked;
     }
 
     /** An update of the database. */
     @FunctionalInterface
     private interface Change {
-        void in(TokenDatabase known) throws SQLException;
+        void apply(TokenDatabase db) throws SQLException;
     }
 
     private void inDatabase(Change change) {
@@ -201,7 +201,7 @@ public final class Tokens {
             return;
         }
         try {
-            change.in(database);
+            change.apply(database);
         } catch (SQLException e) {
             throw ErrorCode.UNAVAILABLE.exception(
                     "the job and token database does not answer: " + e.getMessage(),
@@ -215,53 +215,53 @@ public final class Tokens {
      *
      * @param node this node's name, recorded as the creator of tokens that have none
      */
-    synchronized void agree(String node) {
-        if (database == null || (agreed && !database.shared())) {
+    synchronized void sync(String node) {
+        if (database == null || (synced && !database.shared())) {
             return;
         }
         try {
-            TokenDatabase.Known known = database.read();
+            TokenDatabase.Known contents = database.read();
             List<TokenEntry> entries = new ArrayList<>();
-            for (TokenEntry own : kept()) {
-                if (!known.valid().containsKey(own.sha256()) && !known.revoked().contains(own.sha256())) {
-                    TokenEntry added = own.madeBy() != null
-                            ? own
+            for (TokenEntry local : retained()) {
+                if (!contents.valid().containsKey(local.sha256()) && !contents.revoked().contains(local.sha256())) {
+                    TokenEntry added = local.madeBy() != null
+                            ? local
                             : new TokenEntry(
-                                    own.name(),
-                                    own.role(),
-                                    own.sha256(),
-                                    own.expiresMs(),
-                                    own.createdMs(),
+                                    local.name(),
+                                    local.role(),
+                                    local.sha256(),
+                                    local.expiresMs(),
+                                    local.createdMs(),
                                     node,
-                                    own.jobs(),
-                                    own.workers(),
-                                    own.uploadBytes());
+                                    local.jobs(),
+                                    local.workers(),
+                                    local.uploadBytes());
                     database.add(added);
                     entries.add(added);
                 }
             }
-            known.valid().values().stream()
-                    .filter(entry -> !entry.forgotten(clock.millis()))
+            contents.valid().values().stream()
+                    .filter(entry -> !entry.purgeable(clock.millis()))
                     .forEach(entries::add);
             entries.sort(Comparator.comparingLong(TokenEntry::createdMs).thenComparing(TokenEntry::sha256));
             String pageKey = database.shared() ? database.pageKey(stored.pageKey()) : stored.pageKey();
-            keep(new TokenFile.Stored(pageKey, List.copyOf(entries)));
-            if (away) {
+            persist(new TokenFile.Stored(pageKey, List.copyOf(entries)));
+            if (databaseDown) {
                 LOG.info("The token database answers again");
             }
-            agreed = true;
-            away = false;
+            synced = true;
+            databaseDown = false;
         } catch (SQLException | IOException | RuntimeException e) {
-            if (!away) {
+            if (!databaseDown) {
                 LOG.warn(
                         "Tokens cannot be checked against the database; those that this node knows keep working: {}",
                         e.toString());
             }
-            away = true;
+            databaseDown = true;
         }
     }
 
-    private void keep(TokenFile.Stored next) throws IOException {
+    private void persist(TokenFile.Stored next) throws IOException {
         if (!next.equals(stored)) {
             file.write(next);
             stored = next;
@@ -283,8 +283,8 @@ public final class Tokens {
 
     /** Authenticates a dashboard cookie. A cookie allows only reads, regardless of the role. */
     public Optional<Principal> byCookie(String cookie) {
-        TokenFile.Stored now = stored;
-        return find(now, entry -> cookieOf(now.pageKey(), entry.sha256()), cookie);
+        TokenFile.Stored snapshot = stored;
+        return find(snapshot, entry -> cookieOf(snapshot.pageKey(), entry.sha256()), cookie);
     }
 
     /** Derives a token's dashboard cookie. The token cannot be recovered from the cookie. */
@@ -292,12 +292,12 @@ public final class Tokens {
         return cookieOf(stored.pageKey(), Sha256.of(token));
     }
 
-    private Optional<Principal> find(TokenFile.Stored now, Function<TokenEntry, String> part, String given) {
+    private Optional<Principal> find(TokenFile.Stored snapshot, Function<TokenEntry, String> credentialOf, String credential) {
         TokenEntry found = null;
-        for (TokenEntry entry : now.tokens()) {
-            byte[] expected = part.apply(entry).getBytes(StandardCharsets.UTF_8);
+        for (TokenEntry entry : snapshot.tokens()) {
+            byte[] expected = credentialOf.apply(entry).getBytes(StandardCharsets.UTF_8);
             // Do not exit early, so that timing does not reveal which entry matched.
-            if (MessageDigest.isEqual(expected, given.getBytes(StandardCharsets.UTF_8))) {
+            if (MessageDigest.isEqual(expected, credential.getBytes(StandardCharsets.UTF_8))) {
                 found = entry;
             }
         }

@@ -83,14 +83,14 @@ final class UploadRoutes {
 
     private Endpoint.Handler blocking(Work work) {
         return call -> {
-            AtomicInteger open = requests.computeIfAbsent(space(call), first -> new AtomicInteger());
-            if (open.incrementAndGet() > REQUESTS_PER_TOKEN) {
-                open.decrementAndGet();
+            AtomicInteger openRequests = requests.computeIfAbsent(space(call), first -> new AtomicInteger());
+            if (openRequests.incrementAndGet() > REQUESTS_PER_TOKEN) {
+                openRequests.decrementAndGet();
                 throw ErrorCode.UNAVAILABLE.exception(
                         "this token has " + REQUESTS_PER_TOKEN + " open upload requests", "Try again later");
             }
             CompletionStage<HttpResponse> answer = CompletableFuture.supplyAsync(() -> answer(work, call), THREADS);
-            return answer.whenComplete((response, failure) -> open.decrementAndGet());
+            return answer.whenComplete((response, failure) -> openRequests.decrementAndGet());
         };
     }
 
@@ -151,18 +151,18 @@ final class UploadRoutes {
         }
         UploadState state = store.declare(space(call), manifest, quota(call));
         boolean arrived = state.missing().isEmpty();
-        boolean complete = arrived && copies.spread(state.upload());
-        ObjectNode told = object().put("id", state.upload().id())
+        boolean complete = arrived && copies.replicate(state.upload());
+        ObjectNode result = object().put("id", state.upload().id())
                 .put("path", state.path().toString())
                 .put("complete", complete)
                 .put("busy", state.busy() || (arrived && !complete));
-        ArrayNode missing = told.putArray("missing");
-        state.missing().forEach(one -> missing.addObject()
-                .put("path", one.file().path())
-                .put("sha256", one.file().sha256())
-                .put("bytes", one.file().bytes())
-                .put("offset", one.offset()));
-        return told;
+        ArrayNode missing = result.putArray("missing");
+        state.missing().forEach(entry -> missing.addObject()
+                .put("path", entry.file().path())
+                .put("sha256", entry.file().sha256())
+                .put("bytes", entry.file().bytes())
+                .put("offset", entry.offset()));
+        return result;
     }
 
     private ObjectNode receive(Call call) throws IOException {
@@ -190,10 +190,10 @@ final class UploadRoutes {
         return confinement
                 .check(call, () -> true, access -> access.reads().allows(path))
                 .thenCompose(
-                        allowed -> blocking(same -> seen(same, path, allowed)).handle(call));
+                        allowed -> blocking(same -> describePath(same, path, allowed)).handle(call));
     }
 
-    private ObjectNode seen(Call call, Path path, boolean allowed) {
+    private ObjectNode describePath(Call call, Path path, boolean allowed) {
         boolean readable = allowed && Files.isReadable(path);
         String identity = readable ? LocalFiles.identity(path) : "";
         boolean same = !identity.isEmpty() && identity.equals(call.query().get("identity"));
@@ -214,11 +214,11 @@ final class UploadRoutes {
 
     private ObjectNode list(Call call) throws IOException {
         UploadStore.Usage usage = store.usage(space(call));
-        Map<UploadId, List<JobId>> needed = usage.uploads().isEmpty() ? Map.of() : users.find();
-        ObjectNode told = object().put("quota_bytes", quota(call)).put("used_bytes", usage.bytes());
-        ArrayNode list = told.putArray("uploads");
+        Map<UploadId, List<JobId>> jobsByUpload = usage.uploads().isEmpty() ? Map.of() : users.find();
+        ObjectNode result = object().put("quota_bytes", quota(call)).put("used_bytes", usage.bytes());
+        ArrayNode list = result.putArray("uploads");
         for (UploadStore.Stored upload : usage.uploads()) {
-            List<JobId> jobs = needed.getOrDefault(upload.upload(), List.of());
+            List<JobId> jobs = jobsByUpload.getOrDefault(upload.upload(), List.of());
             String expires = upload.lastUse()
                     .plus(store.settings().expireAfter())
                     .truncatedTo(ChronoUnit.SECONDS)
@@ -233,7 +233,7 @@ final class UploadRoutes {
                     .putArray("jobs");
             jobs.forEach(job -> ids.add(job.value()));
         }
-        return told;
+        return result;
     }
 
     private ObjectNode remove(Call call) throws IOException {

@@ -13,7 +13,7 @@ import org.steelworks.ops.node.status.WorkerView;
 /** Routes that restart a worker, drain a node, and dismiss a lost node. */
 record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
     /** The maximum number of names to list in a hint. */
-    private static final int FEW = 20;
+    private static final int MAX_HINT_NAMES = 20;
 
     List<Endpoint> endpoints() {
         return List.of(
@@ -25,14 +25,14 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
     private CompletionStage<HttpResponse> restart(Call call) {
         String worker = call.params().get("worker");
         return WorkerControl.restart(system, worker)
-                .thenCompose(answer -> told(answer, "worker", worker, WorkerView::id));
+                .thenCompose(answer -> respond(answer, "worker", worker, WorkerView::id));
     }
 
     private CompletionStage<HttpResponse> drain(Call call) {
         String node = call.params().get("node");
         boolean drained = JsonBody.of(call).flag("drained", null);
         return WorkerControl.drain(system, node, drained)
-                .thenCompose(answer -> told(answer, "node", node, WorkerView::node));
+                .thenCompose(answer -> respond(answer, "node", node, WorkerView::node));
     }
 
     private CompletionStage<HttpResponse> dismiss(Call call) {
@@ -47,8 +47,8 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
         });
     }
 
-    private CompletionStage<HttpResponse> told(
-            WorkerControl.Answer answer, String what, String name, Function<WorkerView, String> names) {
+    private CompletionStage<HttpResponse> respond(
+            WorkerControl.Answer answer, String field, String name, Function<WorkerView, String> names) {
         return state.snapshot().thenApply(snapshot -> {
             if (!answer.done()) {
                 List<String> known = snapshot.workers().stream()
@@ -60,14 +60,14 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
                 throw code.exception(answer.reason(), hint(code, known));
             }
             return Answers.json(
-                    202, JsonNodeFactory.instance.objectNode().put(what, name).put("reason", answer.reason()));
+                    202, JsonNodeFactory.instance.objectNode().put(field, name).put("reason", answer.reason()));
         });
     }
 
     private static String hint(ErrorCode code, List<String> known) {
-        String all = "GET /api/v1/status lists workers with their nodes";
-        return code == ErrorCode.NO_SUCH_WORKER && !known.isEmpty() && known.size() <= FEW
-                ? "There is " + String.join(", ", known) + "; " + all
-                : all;
+        String statusHint = "GET /api/v1/status lists workers with their nodes";
+        return code == ErrorCode.NO_SUCH_WORKER && !known.isEmpty() && known.size() <= MAX_HINT_NAMES
+                ? "There is " + String.join(", ", known) + "; " + statusHint
+                : statusHint;
     }
 }

@@ -33,7 +33,7 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
     /** The count reader of a preprocessing job, and the counts that are already recorded. */
     private static final class Cleaning {
         private final OperatorCounts counts;
-        private List<OperatorCounts.Count> told = List.of();
+        private List<OperatorCounts.Count> recorded = List.of();
 
         Cleaning(Path dir) {
             this.counts = new OperatorCounts(dir);
@@ -45,7 +45,7 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
     private final Map<String, Long> queuedMs = new HashMap<>();
     private final Map<String, JobState> states = new HashMap<>();
     private final Map<String, Path> dirs = new HashMap<>();
-    private final Map<String, Cleaning> cleanings = new HashMap<>();
+    private final Map<String, Cleaning> trackers = new HashMap<>();
 
     private JobMeters(ActorContext<Command> context, Meters meters, Clock clock) {
         super(context);
@@ -64,7 +64,7 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Changed.class, this::onChanged)
-                .onMessage(Cleaned.class, this::onCleaned)
+                .onMessage(Cleaned.class, this::onProgress)
                 .build();
     }
 
@@ -83,34 +83,34 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
         }
         if (job.state().active()) {
             dirs.put(id, Path.of(job.dir()));
-        } else if (dirs.remove(id) != null && cleanings.containsKey(id)) {
+        } else if (dirs.remove(id) != null && trackers.containsKey(id)) {
             count(id);
-            cleanings.remove(id);
+            trackers.remove(id);
         }
         return this;
     }
 
-    private Behavior<Command> onCleaned(Cleaned cleaned) {
-        Path dir = dirs.get(cleaned.job());
+    private Behavior<Command> onProgress(Cleaned progress) {
+        Path dir = dirs.get(progress.job());
         if (dir != null) {
-            cleanings.computeIfAbsent(cleaned.job(), job -> new Cleaning(dir));
-            count(cleaned.job());
+            trackers.computeIfAbsent(progress.job(), job -> new Cleaning(dir));
+            count(progress.job());
         }
         return this;
     }
 
     private void count(String job) {
-        Cleaning cleaning = cleanings.get(job);
+        Cleaning tracker = trackers.get(job);
         try {
-            List<OperatorCounts.Count> now = cleaning.counts.now();
-            for (OperatorCounts.Count more : OperatorCounts.more(cleaning.told, now)) {
-                meters.documents(more.name(), "kept", more.out());
+            List<OperatorCounts.Count> current = tracker.counts.current();
+            for (OperatorCounts.Count delta : OperatorCounts.deltas(tracker.recorded, current)) {
+                meters.documents(delta.name(), "kept", delta.out());
                 meters.documents(
-                        more.name(),
-                        more.name().equals(OperatorCounts.READ) ? "quarantined" : "dropped",
-                        more.in() - more.out());
+                        delta.name(),
+                        delta.name().equals(OperatorCounts.READ) ? "quarantined" : "dropped",
+                        delta.in() - delta.out());
             }
-            cleaning.told = now;
+            tracker.recorded = current;
         } catch (JsonProcessingException e) {
             getContext().getLog().warn("The operator statistics of job {} cannot be read: {}", job, e.getMessage());
         } catch (IOException e) {

@@ -54,9 +54,9 @@ public final class Meters implements StepListener {
         }
     };
     private final AtomicReference<Map<String, StepMetrics>> lastSteps = new AtomicReference<>(Map.of());
-    private final Map<String, Effort> efforts = new ConcurrentHashMap<>();
+    private final Map<String, Effort> goodputByJob = new ConcurrentHashMap<>();
     private final Map<String, Double> nativeArrays = new ConcurrentHashMap<>();
-    private final Map<String, ActorView> handled = new HashMap<>();
+    private final Map<String, ActorView> previousViews = new HashMap<>();
     private final Map<Tags, Work> work = new HashMap<>();
     private final AtomicReference<PeerDoubt> peers = new AtomicReference<>();
 
@@ -69,8 +69,8 @@ public final class Meters implements StepListener {
          * Adds a step's duration. Steps may be reported late and in batches, so the start time is estimated from their
          * total duration.
          */
-        synchronized void worked(double more, long nowNs) {
-            seconds += more;
+        synchronized void recordWork(double stepSeconds, long nowNs) {
+            seconds += stepSeconds;
             beganNs = Math.min(beganNs, nowNs - Math.round(seconds * 1e9));
         }
 
@@ -96,14 +96,14 @@ public final class Meters implements StepListener {
     }
 
     /** Sets the source of the failure detector's phi values. */
-    public void peers(PeerDoubt doubt) {
-        peers.set(doubt);
+    public void peers(PeerDoubt suspicion) {
+        peers.set(suspicion);
     }
 
     /** Records a stable step of a job's run. */
     @Override
     public void step(String job, StepMetrics metrics) {
-        efforts.computeIfAbsent(job, key -> new Effort()).worked(metrics.seconds(), System.nanoTime());
+        goodputByJob.computeIfAbsent(job, key -> new Effort()).recordWork(metrics.seconds(), System.nanoTime());
         Counter.builder("steel.train.tokens")
                 .description("Tokens trained in stable steps")
                 .tags("job", job)
@@ -129,7 +129,7 @@ public final class Meters implements StepListener {
     /** Removes the meters of a run that has ended. */
     @Override
     public void ended(String job) {
-        efforts.remove(job);
+        goodputByJob.remove(job);
         lastSteps.updateAndGet(before -> {
             Map<String, StepMetrics> next = new TreeMap<>(before);
             next.remove(job);
@@ -214,7 +214,7 @@ public final class Meters implements StepListener {
     /** Updates the cluster gauges from the snapshot, and returns all meters in the Prometheus text format. */
     public synchronized String scrape(ClusterSnapshot snapshot) {
         cluster(snapshot);
-        attentions(snapshot.attentions());
+        alerts(snapshot.alerts());
         nodes(snapshot.nodes());
         actors(snapshot.actors());
         checkpoints(snapshot);
@@ -229,12 +229,12 @@ public final class Meters implements StepListener {
             members.merge(Tags.of("status", member.status()), 1.0, Double::sum);
             unreachable += member.reachable() ? 0 : 1;
         }
-        rows("steel.cluster.members", "Members of the cluster", members);
-        rows("steel.cluster.unreachable", "Members whose heartbeats are missing", Map.of(Tags.empty(), unreachable));
+        setGauge("steel.cluster.members", "Members of the cluster", members);
+        setGauge("steel.cluster.unreachable", "Members whose heartbeats are missing", Map.of(Tags.empty(), unreachable));
         double lost = snapshot.missing().stream()
                 .filter(node -> node.state() == KnownNode.State.LOST)
                 .count();
-        rows("steel.cluster.lost", "Nodes that disappeared without leaving the cluster", Map.of(Tags.empty(), lost));
+        setGauge("steel.cluster.lost", "Nodes that disappeared without leaving the cluster", Map.of(Tags.empty(), lost));
         Map<Tags, Double> jobs = new HashMap<>();
         for (JobState state : JobState.values()) {
             jobs.put(Tags.of("state", word(state)), 0.0);
@@ -248,29 +248,29 @@ public final class Meters implements StepListener {
                 lostSteps.put(Tags.of("job", job.id().value()), (double) job.lostSteps());
             }
         }
-        rows("steel.job.state", "Jobs by state", jobs);
-        rows("steel.generation", "Membership version of a run", generations);
-        rows("steel.train.lost.steps", "Steps that a job lost in rollbacks", lostSteps);
+        setGauge("steel.job.state", "Jobs by state", jobs);
+        setGauge("steel.generation", "Membership version of a run", generations);
+        setGauge("steel.train.lost.steps", "Steps that a job lost in rollbacks", lostSteps);
         Map<Tags, Double> workers = new HashMap<>();
         for (WorkerView worker : snapshot.workers()) {
             workers.merge(Tags.of("node", worker.node(), "state", word(worker.state())), 1.0, Double::sum);
         }
-        rows("steel.workers", "Workers by node and state", workers);
+        setGauge("steel.workers", "Workers by node and state", workers);
     }
 
-    private void attentions(List<Attention> attentions) {
+    private void alerts(List<Attention> alerts) {
         Map<Tags, Double> kinds = new HashMap<>();
         for (Attention.Kind kind : Attention.Kind.values()) {
             kinds.put(kind(kind), 0.0);
         }
-        attentions.forEach(one -> kinds.merge(kind(one.kind()), 1.0, Double::sum));
-        rows("steel.attention", "Problems that need an operator's attention now", kinds);
-        PeerDoubt doubt = peers.get();
+        alerts.forEach(alert -> kinds.merge(kind(alert.kind()), 1.0, Double::sum));
+        setGauge("steel.attention", "Problems that need an operator's attention now", kinds);
+        PeerDoubt suspicion = peers.get();
         Map<Tags, Double> phi = new HashMap<>();
-        if (doubt != null) {
-            doubt.phi().forEach((peer, value) -> phi.put(Tags.of("peer", peer), value));
+        if (suspicion != null) {
+            suspicion.phi().forEach((peer, value) -> phi.put(Tags.of("peer", peer), value));
         }
-        rows("steel.failure.detector.phi", "Failure detector's suspicion level (phi) for a peer", phi);
+        setGauge("steel.failure.detector.phi", "Failure detector's suspicion level (phi) for a peer", phi);
     }
 
     private static Tags kind(Attention.Kind kind) {
@@ -297,11 +297,11 @@ public final class Meters implements StepListener {
                 gpuMemory.put(tags, (double) device.memoryUsed());
             });
         }
-        rows("steel.node.cpu.ratio", "CPU utilization of a machine, as a share of its cores", busy);
-        rows("steel.node.memory.free.bytes", "Memory available to programs", memory);
-        rows("steel.node.disk.free.bytes", "Free space on the file systems of a node and its runs", disks);
-        rows("steel.gpu.utilization.ratio", "GPU utilization, as a share of time", gpus);
-        rows("steel.gpu.memory.used.bytes", "GPU memory in use", gpuMemory);
+        setGauge("steel.node.cpu.ratio", "CPU utilization of a machine, as a share of its cores", busy);
+        setGauge("steel.node.memory.free.bytes", "Memory available to programs", memory);
+        setGauge("steel.node.disk.free.bytes", "Free space on the file systems of a node and its runs", disks);
+        setGauge("steel.gpu.utilization.ratio", "GPU utilization, as a share of time", gpus);
+        setGauge("steel.gpu.memory.used.bytes", "GPU memory in use", gpuMemory);
     }
 
     private void checkpoints(ClusterSnapshot snapshot) {
@@ -312,7 +312,7 @@ public final class Meters implements StepListener {
                 ages.put(Tags.of("job", job.id().value()), (snapshot.takenMs() - run.checkpointMs()) / 1000.0);
             }
         }
-        rows("steel.checkpoint.age.seconds", "Time since a run's newest checkpoint", ages);
+        setGauge("steel.checkpoint.age.seconds", "Time since a run's newest checkpoint", ages);
     }
 
     private void actors(List<ActorView> actors) {
@@ -323,40 +323,40 @@ public final class Meters implements StepListener {
             Tags tags = Tags.of("role", actor.role(), "node", actor.node());
             mailboxes.merge(tags, (double) actor.mailbox(), Double::sum);
             oldest.merge(tags, actor.oldestMs() / 1000.0, Double::max);
-            restarted(actor);
-            worked(tags, actor);
+            recordRestarts(actor);
+            recordWork(tags, actor);
             progress.merge(tags, actor.progressMs() / 1000.0, Double::max);
         }
-        rows("steel.actor.mailbox.messages", "Messages waiting in a mailbox", mailboxes);
-        rows("steel.actor.mailbox.oldest.seconds", "Time that the oldest message in a mailbox has waited", oldest);
-        Set<String> there =
+        setGauge("steel.actor.mailbox.messages", "Messages waiting in a mailbox", mailboxes);
+        setGauge("steel.actor.mailbox.oldest.seconds", "Time that the oldest message in a mailbox has waited", oldest);
+        Set<String> liveActors =
                 actors.stream().map(actor -> actor.node() + actor.path()).collect(Collectors.toSet());
-        handled.keySet().retainAll(there);
-        rows(
+        previousViews.keySet().retainAll(liveActors);
+        setGauge(
                 "steel.actor.last.progress.timestamp.seconds",
                 "Time of the last handled message, in seconds since 1970",
                 progress);
     }
 
     /** Adds an actor's work since the last scrape, so that the total of its role never decreases. */
-    private void worked(Tags tags, ActorView actor) {
-        ActorView before = handled.put(actor.node() + actor.path(), actor);
+    private void recordWork(Tags tags, ActorView actor) {
+        ActorView before = previousViews.put(actor.node() + actor.path(), actor);
         Work sum = work.computeIfAbsent(tags, key -> {
-            Work none = new Work();
+            Work created = new Work();
             FunctionTimer.builder(
-                            "steel.actor.processing", none, one -> one.count, one -> one.seconds, TimeUnit.SECONDS)
+                            "steel.actor.processing", created, totals -> totals.count, totals -> totals.seconds, TimeUnit.SECONDS)
                     .description("Messages that actors handled, and the time they took")
                     .tags(key)
                     .register(registry);
-            return none;
+            return created;
         });
-        boolean same = before != null && before.handled() <= actor.handled();
-        sum.count += actor.handled() - (same ? before.handled() : 0);
-        sum.seconds += Math.max(0, actor.busySeconds() - (same ? before.busySeconds() : 0));
+        boolean sameInstance = before != null && before.handled() <= actor.handled();
+        sum.count += actor.handled() - (sameInstance ? before.handled() : 0);
+        sum.seconds += Math.max(0, actor.busySeconds() - (sameInstance ? before.busySeconds() : 0));
     }
 
     /** Adds an actor's restarts since the last scrape, so that the counter outlives the actor. */
-    private void restarted(ActorView actor) {
+    private void recordRestarts(ActorView actor) {
         String key = actor.node() + actor.path();
         int before = restarts.getOrDefault(key, 0);
         if (actor.restarts() > before) {
@@ -386,22 +386,22 @@ public final class Meters implements StepListener {
         });
         Map<Tags, Double> goodput = new HashMap<>();
         long now = System.nanoTime();
-        efforts.forEach((job, effort) -> goodput.put(Tags.of("job", job), effort.ratio(now)));
-        rows("steel.train.goodput.ratio", "Goodput: share of a run's time spent on steps that were kept", goodput);
+        goodputByJob.forEach((job, tracker) -> goodput.put(Tags.of("job", job), tracker.ratio(now)));
+        setGauge("steel.train.goodput.ratio", "Goodput: share of a run's time spent on steps that were kept", goodput);
         double arrays =
                 nativeArrays.values().stream().mapToDouble(Double::doubleValue).sum();
-        rows("steel.native.arrays", "Tensors that this node's workers have open", Map.of(Tags.empty(), arrays));
-        rows("steel.train.loss", "Loss of the last stable step", loss);
-        rows("steel.train.mfu.ratio", "Model FLOPs utilization (MFU): share of the device's peak rate", mfu);
+        setGauge("steel.native.arrays", "Tensors that this node's workers have open", Map.of(Tags.empty(), arrays));
+        setGauge("steel.train.loss", "Loss of the last stable step", loss);
+        setGauge("steel.train.mfu.ratio", "Model FLOPs utilization (MFU): share of the device's peak rate", mfu);
     }
 
-    private void rows(String name, String description, Map<Tags, Double> values) {
+    private void setGauge(String name, String description, Map<Tags, Double> values) {
         MultiGauge gauge = gauges.computeIfAbsent(
                 name, key -> MultiGauge.builder(key).description(description).register(registry));
-        List<MultiGauge.Row<?>> rows = values.entrySet().stream()
+        List<MultiGauge.Row<?>> setGauge = values.entrySet().stream()
                 .<MultiGauge.Row<?>>map(entry -> MultiGauge.Row.of(entry.getKey(), entry.getValue()))
                 .toList();
-        gauge.register(rows, true);
+        gauge.register(setGauge, true);
     }
 
     private static String word(Enum<?> state) {

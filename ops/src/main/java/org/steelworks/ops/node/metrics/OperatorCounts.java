@@ -34,36 +34,36 @@ public final class OperatorCounts {
      * @param seconds the processing time, summed over threads
      */
     public record Count(String name, long in, long out, long changed, double seconds) {
-        Count plus(Count more) {
-            return new Count(name, in + more.in, out + more.out, changed + more.changed, seconds + more.seconds);
+        Count plus(Count other) {
+            return new Count(name, in + other.in, out + other.out, changed + other.changed, seconds + other.seconds);
         }
     }
 
-    private final Path job;
+    private final Path jobDir;
     private final Map<String, Count> counts = new LinkedHashMap<>();
     private Path units;
     private long read;
     private boolean ended;
 
-    /** @param job the job's folder */
-    public OperatorCounts(Path job) {
-        this.job = job;
+    /** @param jobDir the job's folder */
+    public OperatorCounts(Path jobDir) {
+        this.jobDir = jobDir;
     }
 
     /** Returns the current counts in recipe order. Empty until the first unit is done. */
-    public List<Count> now() throws IOException {
+    public List<Count> current() throws IOException {
         if (!ended) {
-            Path recipe = job.resolve("recipe.resolved.yaml");
+            Path recipe = jobDir.resolve("recipe.resolved.yaml");
             if (!Files.exists(recipe)) {
                 return List.of();
             }
             String out = YAML.readTree(recipe.toFile()).at("/prepare/out").asText("");
-            look(out.isEmpty() || out.equals("null") ? job : Path.of(out));
+            refresh(out.isEmpty() || out.equals("null") ? jobDir : Path.of(out));
         }
         return List.copyOf(counts.values());
     }
 
-    private void look(Path out) throws IOException {
+    private void refresh(Path out) throws IOException {
         Path found = unitsIn(out);
         if (found != null) {
             if (!found.equals(units) || Files.size(found) < read) {
@@ -71,7 +71,7 @@ public final class OperatorCounts {
                 units = found;
                 read = 0;
             }
-            lines();
+            readNewLines();
         } else if (Files.exists(out.resolve("report.json"))) {
             counts.clear();
             JsonNode report = JSON.readTree(out.resolve("report.json").toFile());
@@ -98,7 +98,7 @@ public final class OperatorCounts {
     }
 
     /** Reads the new complete lines, up to {@link #MAX_READ} bytes per call. */
-    private void lines() throws IOException {
+    private void readNewLines() throws IOException {
         byte[] bytes;
         try (RandomAccessFile file = new RandomAccessFile(units.toFile(), "r")) {
             file.seek(read);
@@ -142,20 +142,20 @@ public final class OperatorCounts {
         counts.merge(count.name(), count, Count::plus);
     }
 
-    /** Returns the increase from {@code before} to {@code now} for each operator. */
-    static List<Count> more(List<Count> before, List<Count> now) {
+    /** Returns the increase from {@code before} to {@code current} for each operator. */
+    static List<Count> deltas(List<Count> before, List<Count> current) {
         Map<String, Count> known = new LinkedHashMap<>();
         before.forEach(count -> known.put(count.name(), count));
-        List<Count> more = new ArrayList<>();
-        for (Count count : now) {
-            Count was = known.getOrDefault(count.name(), new Count(count.name(), 0, 0, 0, 0));
-            more.add(new Count(
+        List<Count> deltas = new ArrayList<>();
+        for (Count count : current) {
+            Count previous = known.getOrDefault(count.name(), new Count(count.name(), 0, 0, 0, 0));
+            deltas.add(new Count(
                     count.name(),
-                    Math.max(0, count.in() - was.in()),
-                    Math.max(0, count.out() - was.out()),
-                    Math.max(0, count.changed() - was.changed()),
-                    Math.max(0, count.seconds() - was.seconds())));
+                    Math.max(0, count.in() - previous.in()),
+                    Math.max(0, count.out() - previous.out()),
+                    Math.max(0, count.changed() - previous.changed()),
+                    Math.max(0, count.seconds() - previous.seconds())));
         }
-        return more;
+        return deltas;
     }
 }

@@ -19,9 +19,9 @@ public final class PeerDoubt {
     /** Returns phi by address, for the peers that this node monitors. */
     Map<String, Double> phi() {
         Map<String, Double> phi = new TreeMap<>();
-        if (cluster.failureDetector() instanceof DefaultFailureDetectorRegistry<org.apache.pekko.actor.Address> known) {
+        if (cluster.failureDetector() instanceof DefaultFailureDetectorRegistry<org.apache.pekko.actor.Address> registry) {
             for (Member member : cluster.state().getMembers()) {
-                var detector = known.failureDetector(member.address());
+                var detector = registry.failureDetector(member.address());
                 if (detector.isDefined() && detector.get() instanceof PhiAccrualFailureDetector accrual) {
                     phi.put(member.address().hostPort(), accrual.phi());
                 }

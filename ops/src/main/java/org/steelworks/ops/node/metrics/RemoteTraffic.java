@@ -22,14 +22,14 @@ public final class RemoteTraffic implements Extension {
     private volatile Meters meters;
 
     /** Sets the meters that record subsequent messages. */
-    public void into(Meters there) {
-        meters = there;
+    public void recordTo(Meters target) {
+        meters = target;
     }
 
     private void count(String direction, int bytes, long nanos) {
-        Meters there = meters;
-        if (there != null) {
-            there.remoteMessage(direction, bytes, nanos);
+        Meters target = meters;
+        if (target != null) {
+            target.remoteMessage(direction, bytes, nanos);
         }
     }
 

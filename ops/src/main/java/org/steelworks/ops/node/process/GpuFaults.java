@@ -15,37 +15,37 @@ import org.steelworks.gpu.tensor.DeviceFault;
  */
 final class GpuFaults {
     /** The first fault is tolerated, because a new process may clear it. */
-    private static final int TIMES = 2;
+    private static final int FAULT_THRESHOLD = 2;
     /**
      * Only faults within this interval of each other are counted together. Rarer faults cost less than losing the GPU.
      */
-    private static final long APART_NS = Duration.ofHours(1).toNanos();
+    private static final long FAULT_WINDOW_NS = Duration.ofHours(1).toNanos();
 
     private int errors;
-    private long errorNs;
+    private long lastErrorNs;
     private Reason retired = Reason.NONE;
 
-    private int shortages;
-    private long shortageNs;
-    private RunId shortIn;
+    private int oomCount;
+    private long lastOomNs;
+    private RunId oomRun;
     private Reason tooSmall = Reason.NONE;
 
     /**
      * Records a process exit that was caused by a GPU fault.
      *
-     * @param why a description of the GPU and the fault
+     * @param reason a description of the GPU and the fault
      * @param run the process's run, or null
      */
-    void ended(DeviceFault fault, Reason why, RunId run, long nowNs) {
+    void recordFault(DeviceFault fault, Reason reason, RunId run, long nowNs) {
         if (!fault.outOfMemory()) {
-            errors = nowNs - errorNs < APART_NS ? errors + 1 : 1;
-            errorNs = nowNs;
-            retired = errors < TIMES ? Reason.NONE : ReasonCode.GPU_RETIRED.of(why, errors);
+            errors = nowNs - lastErrorNs < FAULT_WINDOW_NS ? errors + 1 : 1;
+            lastErrorNs = nowNs;
+            retired = errors < FAULT_THRESHOLD ? Reason.NONE : ReasonCode.GPU_RETIRED.of(reason, errors);
         } else if (run != null) {
-            shortages = run.equals(shortIn) && nowNs - shortageNs < APART_NS ? shortages + 1 : 1;
-            shortageNs = nowNs;
-            shortIn = run;
-            tooSmall = shortages < TIMES ? Reason.NONE : ReasonCode.GPU_TOO_SMALL.of(why, shortages);
+            oomCount = run.equals(oomRun) && nowNs - lastOomNs < FAULT_WINDOW_NS ? oomCount + 1 : 1;
+            lastOomNs = nowNs;
+            oomRun = run;
+            tooSmall = oomCount < FAULT_THRESHOLD ? Reason.NONE : ReasonCode.GPU_TOO_SMALL.of(reason, oomCount);
         }
     }
 
@@ -54,7 +54,7 @@ final class GpuFaults {
         if (!retired.isEmpty() && setup.train().device() == TrainSpec.Device.CUDA) {
             return retired;
         }
-        if (!setup.run().equals(shortIn)) {
+        if (!setup.run().equals(oomRun)) {
             return Reason.NONE;
         }
         // Refuse only once. The run remembers the refusal until it is resumed, and by then the memory may be free.

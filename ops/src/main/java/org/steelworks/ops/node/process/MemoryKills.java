@@ -13,18 +13,18 @@ import org.steelworks.core.reason.ReasonCode;
  */
 final class MemoryKills {
     /** The first kill is tolerated, because another program may have caused it. */
-    private static final int TIMES = 2;
+    private static final int KILL_THRESHOLD = 2;
     /** A process that lived this long had enough memory, so the count restarts. */
-    private static final long CALM_MS = 600_000;
+    private static final long STABLE_UPTIME_MS = 600_000;
 
     private static final Path COUNTERS = Path.of("/proc/vmstat");
     private static final String KILLS = "oom_kill ";
 
     private RunId run;
-    private int times;
+    private int killCount;
 
     /** Returns the kernel's count of OOM kills since boot, or 0 if it is unavailable. */
-    static long counted() {
+    static long kernelKillCount() {
         try {
             return Files.readAllLines(COUNTERS).stream()
                     .filter(line -> line.startsWith(KILLS))
@@ -40,15 +40,15 @@ final class MemoryKills {
     /**
      * Records an OOM kill.
      *
-     * @param in the process's run, or null
+     * @param killedRun the process's run, or null
      * @return why the worker should not rejoin the run, or an empty reason if it may
      */
-    Reason refusal(RunId in, long lifeMs) {
-        if (in == null) {
+    Reason refusal(RunId killedRun, long uptimeMs) {
+        if (killedRun == null) {
             return Reason.NONE;
         }
-        times = in.equals(run) && lifeMs < CALM_MS ? times + 1 : 1;
-        run = in;
-        return times < TIMES ? Reason.NONE : ReasonCode.MEMORY_KILLS.of(times);
+        killCount = killedRun.equals(run) && uptimeMs < STABLE_UPTIME_MS ? killCount + 1 : 1;
+        run = killedRun;
+        return killCount < KILL_THRESHOLD ? Reason.NONE : ReasonCode.MEMORY_KILLS.of(killCount);
     }
 }

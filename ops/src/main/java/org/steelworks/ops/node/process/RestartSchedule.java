@@ -6,17 +6,17 @@ package org.steelworks.ops.node.process;
  * <p>A slot is given up if its processes repeatedly fail in the same way during startup, because quick restarts would
  * not help. It is still retried occasionally, since the cause may be temporary.
  *
- * @param firstMs the delay before the first restart
- * @param longestMs the maximum delay
- * @param calmMs the uptime after which the backoff resets
+ * @param initialDelayMs the delay before the first restart
+ * @param maxDelayMs the maximum delay
+ * @param stableUptimeMs the uptime after which the backoff resets
  * @param giveUpAfter the number of consecutive identical startup failures after which the slot is given up
- * @param againMs the delay before a slot that was given up is retried
+ * @param retryDelayMs the delay before a slot that was given up is retried
  */
-record RestartSchedule(long firstMs, long longestMs, long calmMs, int giveUpAfter, long againMs) {
+record RestartSchedule(long initialDelayMs, long maxDelayMs, long stableUptimeMs, int giveUpAfter, long retryDelayMs) {
     static final RestartSchedule DEFAULT = new RestartSchedule(100, 10_000, 30_000, 5, 300_000);
 
     RestartSchedule {
-        if (firstMs < 1 || longestMs < firstMs || calmMs < 1 || giveUpAfter < 1) {
+        if (initialDelayMs < 1 || maxDelayMs < initialDelayMs || stableUptimeMs < 1 || giveUpAfter < 1) {
             throw new IllegalArgumentException("a restart schedule needs 1 <= first <= longest, calm and tries >= 1");
         }
     }
@@ -27,7 +27,7 @@ record RestartSchedule(long firstMs, long longestMs, long calmMs, int giveUpAfte
      * @param failure a one-sentence description, identical for identical failures
      * @param wasUp whether the process had reported that it was up
      */
-    record End(String failure, boolean wasUp, long lifeMs) {}
+    record End(String failure, boolean wasUp, long uptimeMs) {}
 
     /**
      * The recent exits.
@@ -46,15 +46,15 @@ record RestartSchedule(long firstMs, long longestMs, long calmMs, int giveUpAfte
      */
     record Decision(boolean restart, long pauseMs, History history) {}
 
-    Decision decide(History history, End end) {
-        int rapid = end.lifeMs() >= calmMs ? 1 : history.rapid() + 1;
-        boolean again = !end.wasUp() && end.failure().equals(history.failure());
-        int same = end.wasUp() ? 0 : again ? history.same() + 1 : 1;
-        History next = new History(rapid, same, end.failure());
-        if (same >= giveUpAfter) {
-            return new Decision(false, againMs, next);
+    Decision decide(History history, End exit) {
+        int rapidExits = exit.uptimeMs() >= stableUptimeMs ? 1 : history.rapid() + 1;
+        boolean repeated = !exit.wasUp() && exit.failure().equals(history.failure());
+        int identicalFailures = exit.wasUp() ? 0 : repeated ? history.same() + 1 : 1;
+        History next = new History(rapidExits, identicalFailures, exit.failure());
+        if (identicalFailures >= giveUpAfter) {
+            return new Decision(false, retryDelayMs, next);
         }
-        long pause = Math.min(longestMs, firstMs << Math.min(rapid - 1, 30));
+        long pause = Math.min(maxDelayMs, initialDelayMs << Math.min(rapidExits - 1, 30));
         return new Decision(true, pause, next);
     }
 }

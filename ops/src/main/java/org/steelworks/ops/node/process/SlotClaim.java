@@ -23,60 +23,60 @@ final class SlotClaim {
 
     private final WorkerId worker;
     private final ActorRef<SlotProtocol.ToSlot> slot;
-    private final boolean leaves;
+    private final boolean runsMayMove;
     private RunSetup setup;
     private ActorRef<SlotProtocol.FromSlot> coordinator;
-    private boolean elsewhere;
+    private boolean usesCopies;
     private boolean orphan;
-    private long orphanNs;
+    private long orphanedAtNs;
 
-    /** @param leaves whether a run may move from this node to one that does not share its folders */
-    SlotClaim(WorkerId worker, ActorRef<SlotProtocol.ToSlot> slot, boolean leaves) {
+    /** @param runsMayMove whether a run may move from this node to one that does not share its folders */
+    SlotClaim(WorkerId worker, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
         this.worker = worker;
         this.slot = slot;
-        this.leaves = leaves;
+        this.runsMayMove = runsMayMove;
     }
 
-    Answer decide(SlotProtocol.Claim wanted, long nowNs) {
-        if (setup == null || serves(wanted.setup().run())) {
+    Answer decide(SlotProtocol.Claim requested, long nowNs) {
+        if (setup == null || serves(requested.setup().run())) {
             return Answer.TAKE;
         }
         if (coordinator == null && !orphan) {
             // Start the timeout only now. The coordinator could not renew its claim while the node was outside the
             // cluster.
             orphan = true;
-            orphanNs = nowNs;
+            orphanedAtNs = nowNs;
         }
-        return orphan && nowNs - orphanNs >= ORPHAN_NS ? Answer.TAKE_OVER : Answer.BUSY;
+        return orphan && nowNs - orphanedAtNs >= ORPHAN_NS ? Answer.TAKE_OVER : Answer.BUSY;
     }
 
-    void take(SlotProtocol.Claim wanted) {
-        if (!serves(wanted.setup().run())) {
-            elsewhere = leaves || wanted.coordinator().path().address().hasGlobalScope();
+    void take(SlotProtocol.Claim requested) {
+        if (!serves(requested.setup().run())) {
+            usesCopies = runsMayMove || requested.coordinator().path().address().hasGlobalScope();
         }
-        setup = wanted.setup();
-        coordinator = wanted.coordinator();
+        setup = requested.setup();
+        coordinator = requested.coordinator();
         orphan = false;
         coordinator.tell(new SlotProtocol.Claimed(worker, slot));
     }
 
     /** Takes over the claim of the slot's previous actor. No coordinator is known until the run claims the slot again. */
-    void resume(RunSetup kept, boolean keptElsewhere) {
+    void resume(RunSetup kept, boolean keptUsesCopies) {
         setup = kept;
-        elsewhere = keptElsewhere;
+        usesCopies = keptUsesCopies;
     }
 
     /** Whether the slot's process was kept for a run of this name that had another setup. */
-    boolean isOutdatedBy(RunSetup wanted) {
+    boolean isOutdatedBy(RunSetup requested) {
         // each stage of a fork's replay has its own number of steps, and the release between two stages may be lost
-        return serves(wanted.run())
-                && !setup.equals(wanted)
+        return serves(requested.run())
+                && !setup.equals(requested)
                 && (coordinator == null
-                        || setup.train().steps() != wanted.train().steps());
+                        || setup.train().steps() != requested.train().steps());
     }
 
-    void refuse(SlotProtocol.Claim wanted) {
-        wanted.coordinator().tell(new SlotProtocol.Busy(worker, slot, setup.run()));
+    void refuse(SlotProtocol.Claim requested) {
+        requested.coordinator().tell(new SlotProtocol.Busy(worker, slot, setup.run()));
     }
 
     void clear() {
@@ -88,11 +88,11 @@ final class SlotClaim {
     void coordinatorGone(ActorRef<SlotProtocol.FromSlot> gone, long nowNs) {
         if (gone.equals(coordinator)) {
             orphan = true;
-            orphanNs = nowNs;
+            orphanedAtNs = nowNs;
         }
     }
 
-    void heard(WorkerProtocol.FromWorker message) {
+    void forwardToCoordinator(WorkerProtocol.FromWorker message) {
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.Heard(slot, message));
         }
@@ -107,9 +107,9 @@ final class SlotClaim {
         return true;
     }
 
-    void exited(long incarnation, Reason why, boolean crashed) {
+    void exited(long incarnation, Reason reason, boolean crashed) {
         if (coordinator != null) {
-            coordinator.tell(new SlotProtocol.Exited(new Member(worker, incarnation), why, crashed));
+            coordinator.tell(new SlotProtocol.Exited(new Member(worker, incarnation), reason, crashed));
         }
     }
 
@@ -130,8 +130,8 @@ final class SlotClaim {
      * Whether the process uses local copies of the run's files, because the run's folders are on another machine or may
      * move there. This is decided when the slot is claimed, and does not change if the coordinator moves.
      */
-    boolean isFromElsewhere() {
-        return setup != null && elsewhere;
+    boolean usesCopies() {
+        return setup != null && usesCopies;
     }
 
     /** The run's coordinator, or null if there is no run or the run has not renewed its claim. */

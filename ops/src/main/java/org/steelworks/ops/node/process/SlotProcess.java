@@ -23,9 +23,9 @@ import org.steelworks.ops.node.process.WorkerActor.Command;
  */
 final class SlotProcess {
     /** A process that is not up within this time is killed. Startup can take a minute on a busy machine. */
-    private static final Duration UP_WITHIN = Duration.ofMinutes(3);
+    private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(3);
 
-    private static final Duration REATTACH_AGAIN = Duration.ofMillis(250);
+    private static final Duration REATTACH_INTERVAL = Duration.ofMillis(250);
     private static final String REATTACH_TIMER = "reattach";
     private static final String UP_TIMER = "up";
     private static final String START_TIMER = "start";
@@ -43,7 +43,7 @@ final class SlotProcess {
         void starting();
 
         /** @param killed whether the slot itself killed the process */
-        void ended(WorkerProcess ended, int exitCode, Reason why, boolean killed);
+        void ended(WorkerProcess ended, int exitCode, Reason reason, boolean killed);
 
         /** The slot was given up, or is usable again. */
         void givenUp(boolean givenUp);
@@ -61,7 +61,7 @@ final class SlotProcess {
     private final Clock clock;
     private final Listener listener;
     private WorkerProcess process;
-    private ActorRef<WorkerProtocol.ToWorker> up;
+    private ActorRef<WorkerProtocol.ToWorker> processRef;
     /** Serialized path of the process's actor, or null until the process has first been up. */
     private String processActor;
 
@@ -109,7 +109,7 @@ final class SlotProcess {
     }
 
     boolean isUp() {
-        return up != null;
+        return processRef != null;
     }
 
     /** Whether the process has been up, perhaps only under the slot's previous actor. */
@@ -123,15 +123,15 @@ final class SlotProcess {
 
     /** The process must be up. */
     void tell(WorkerProtocol.ToWorker message) {
-        up.tell(message);
+        processRef.tell(message);
     }
 
-    void heard() {
+    void recordActivity() {
         lastProgress = clock.instant();
     }
 
-    void failed(Reason why) {
-        lastFailure = why;
+    void failed(Reason reason) {
+        lastFailure = reason;
     }
 
     void start() {
@@ -147,37 +147,37 @@ final class SlotProcess {
         } catch (IOException e) {
             process = null;
             String advice = ProcessLimits.advice(e);
-            String why = advice.isEmpty() ? String.valueOf(e.getMessage()) : advice;
-            decide(
-                    new RestartSchedule.End("its process cannot be started: " + why, false, 0),
-                    ReasonCode.PROCESS_NOT_STARTED.of(why));
+            String reason = advice.isEmpty() ? String.valueOf(e.getMessage()) : advice;
+            scheduleRestart(
+                    new RestartSchedule.End("its process cannot be started: " + reason, false, 0),
+                    ReasonCode.PROCESS_NOT_STARTED.of(reason));
             return;
         }
         starts++;
         watchProcess();
         context.getLog().info("worker {} starts as pid {}, incarnation {}", worker, process.pid(), incarnation);
-        to(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.STARTING);
+        transitionTo(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.STARTING);
     }
 
     private void watchProcess() {
-        long of = incarnation;
-        context.pipeToSelf(process.ended(), (code, failure) -> new Ended(of, failure == null ? code : -1));
-        timers.startSingleTimer(UP_TIMER, new NotUp(of), UP_WITHIN);
+        long watchedIncarnation = incarnation;
+        context.pipeToSelf(process.ended(), (code, failure) -> new Ended(watchedIncarnation, failure == null ? code : -1));
+        timers.startSingleTimer(UP_TIMER, new NotUp(watchedIncarnation), STARTUP_TIMEOUT);
     }
 
-    void adopt(KeptWorkers.Kept before) {
-        process = before.process();
-        processActor = before.actor();
+    void adopt(KeptWorkers.Kept kept) {
+        process = kept.process();
+        processActor = kept.actor();
         incarnation = process.incarnation();
-        starts = before.starts();
+        starts = kept.starts();
         watchProcess();
         context.getLog().info("worker {} keeps pid {} and its state", worker, process.pid());
-        timers.startTimerWithFixedDelay(REATTACH_TIMER, new ReattachAgain(), Duration.ZERO, REATTACH_AGAIN);
+        timers.startTimerWithFixedDelay(REATTACH_TIMER, new ReattachAgain(), Duration.ZERO, REATTACH_INTERVAL);
         listener.changed();
     }
 
     void reattach() {
-        if (up != null || processActor == null) {
+        if (processRef != null || processActor == null) {
             timers.cancel(REATTACH_TIMER);
         } else {
             ActorRefResolver.get(context.getSystem())
@@ -187,19 +187,19 @@ final class SlotProcess {
     }
 
     /** Returns whether the report came from this slot's process. */
-    boolean onUp(WorkerProtocol.Up now) {
-        if (process == null || now.pid() != process.pid()) {
+    boolean onUp(WorkerProtocol.Up report) {
+        if (process == null || report.pid() != process.pid()) {
             context.getLog()
                     .warn(
                             "worker {}: pid {} reports that it is up, but does not belong to this slot",
                             worker,
-                            now.pid());
+                            report.pid());
             return false;
         }
-        up = now.worker();
-        processActor = ActorRefResolver.get(context.getSystem()).toSerializationFormat(up);
+        processRef = report.worker();
+        processActor = ActorRefResolver.get(context.getSystem()).toSerializationFormat(processRef);
         timers.cancel(UP_TIMER);
-        back();
+        clearGivenUp();
         return true;
     }
 
@@ -211,16 +211,16 @@ final class SlotProcess {
         }
     }
 
-    void onNotUp(NotUp late) {
-        if (process != null && process.incarnation() == late.incarnation() && up == null) {
-            kill(ReasonCode.NOT_UP.of(UP_WITHIN.toSeconds()));
+    void onNotUp(NotUp timeout) {
+        if (process != null && process.incarnation() == timeout.incarnation() && processRef == null) {
+            kill(ReasonCode.NOT_UP.of(STARTUP_TIMEOUT.toSeconds()));
         }
     }
 
-    void kill(Reason why) {
+    void kill(Reason reason) {
         if (process != null) {
-            context.getLog().warn("worker {} pid {} is killed: {}", worker, process.pid(), why);
-            killedBecause = why;
+            context.getLog().warn("worker {} pid {} is killed: {}", worker, process.pid(), reason);
+            killedBecause = reason;
             process.kill();
         }
     }
@@ -233,44 +233,44 @@ final class SlotProcess {
         if (ended.exitCode() == WorkerProcess.OTHER_LIBTORCH && wasUp()) {
             // The process has not offered itself to its run, so the run loses nothing.
             context.getLog().info("worker {} restarts to load another build of libtorch", worker);
-            up = null;
+            processRef = null;
             processActor = null;
             start();
             return;
         }
         boolean wasUp = wasUp();
-        Reason why = process.describe(ended.exitCode(), killedBecause);
-        long life = process.lifeMs(System.nanoTime());
-        listener.ended(process, ended.exitCode(), why, !killedBecause.isEmpty());
+        Reason reason = process.describe(ended.exitCode(), killedBecause);
+        long uptimeMs = process.uptimeMs(System.nanoTime());
+        listener.ended(process, ended.exitCode(), reason, !killedBecause.isEmpty());
         process = null;
-        up = null;
+        processRef = null;
         processActor = null;
         String kind = killedBecause.isEmpty() ? WorkerProcess.kind(ended.exitCode()) : killedBecause.english();
-        decide(new RestartSchedule.End(kind, wasUp, life), why);
+        scheduleRestart(new RestartSchedule.End(kind, wasUp, uptimeMs), reason);
     }
 
-    private void decide(RestartSchedule.End end, Reason why) {
+    private void scheduleRestart(RestartSchedule.End end, Reason reason) {
         RestartSchedule.Decision decision = schedule.decide(history, end);
         history = decision.history();
         lastFailure = decision.restart()
-                ? why.with(ReasonCode.PROCESS_RESTARTS.of(decision.pauseMs()))
-                : ReasonCode.GIVEN_UP.of(history.same(), why);
+                ? reason.with(ReasonCode.PROCESS_RESTARTS.of(decision.pauseMs()))
+                : ReasonCode.GIVEN_UP.of(history.same(), reason);
         if (decision.restart()) {
             context.getLog().warn("worker {}: {}", worker, lastFailure);
             timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.pauseMs()));
-            to(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.BACKOFF);
+            transitionTo(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.BACKOFF);
         } else {
             context.getLog().error("worker {}: {}", worker, lastFailure);
             givenUp = true;
             listener.givenUp(true);
             timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.pauseMs()));
-            to(SlotStatus.State.FAILED);
+            transitionTo(SlotStatus.State.FAILED);
         }
     }
 
     void restart() {
         history = RestartSchedule.History.NONE;
-        back();
+        clearGivenUp();
         if (process != null) {
             kill(ReasonCode.KILLED_ON_REQUEST.of());
             return;
@@ -280,7 +280,7 @@ final class SlotProcess {
     }
 
     /** Makes a slot that was given up available to runs again. */
-    private void back() {
+    private void clearGivenUp() {
         if (givenUp) {
             givenUp = false;
             listener.givenUp(false);
@@ -298,7 +298,7 @@ final class SlotProcess {
         }
         kept.keep(
                 worker.slot(),
-                new KeptWorkers.Kept(process, processActor, starts, claim.setup(), claim.isFromElsewhere()));
+                new KeptWorkers.Kept(process, processActor, starts, claim.setup(), claim.usesCopies()));
     }
 
     void end() {
@@ -307,13 +307,13 @@ final class SlotProcess {
         }
     }
 
-    private void to(SlotStatus.State next) {
+    private void transitionTo(SlotStatus.State next) {
         state = next;
         listener.changed();
     }
 
     boolean hasFailed() {
-        return up == null && state == SlotStatus.State.FAILED;
+        return processRef == null && state == SlotStatus.State.FAILED;
     }
 
     /** @param whenUp the slot's state if its process is up */

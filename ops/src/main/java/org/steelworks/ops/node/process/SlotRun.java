@@ -23,11 +23,11 @@ import org.steelworks.ops.transfer.copy.RunCopies;
  */
 final class SlotRun {
     /** A process that opens a run is killed after this long without progress. */
-    private static final Duration OFFER_WITHIN = Duration.ofMinutes(2);
+    private static final Duration OFFER_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final Duration ENTER_AGAIN = Duration.ofSeconds(1);
+    private static final Duration ENTER_RETRY_INTERVAL = Duration.ofSeconds(1);
     /** A live process sends several messages a second. */
-    private static final Duration SIGN_OF_LIFE_WITHIN = Duration.ofSeconds(2);
+    private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(2);
 
     private static final String SILENT_TIMER = "silent";
     private static final String ENTER_TIMER = "enter";
@@ -54,7 +54,7 @@ final class SlotRun {
      * The process's last report of unreachable peers, or null. It becomes the slot's failure if a run releases the slot
      * for that reason.
      */
-    private Reason linkTrouble;
+    private Reason linkFailure;
 
     private boolean offered;
     private long generation;
@@ -94,8 +94,8 @@ final class SlotRun {
     /** Continues the run of the slot's previous actor. */
     void adopt(KeptWorkers.Kept before) {
         claim.resume(before.setup(), before.elsewhere());
-        if (claim.isFromElsewhere()) {
-            copies.enters(claim.run(), worker);
+        if (claim.usesCopies()) {
+            copies.retain(claim.run(), worker);
         }
     }
 
@@ -104,14 +104,14 @@ final class SlotRun {
         generation = 0;
     }
 
-    void onProcessEnded(WorkerProcess ended, int exitCode, Reason why, boolean killed) {
+    void onProcessEnded(WorkerProcess ended, int exitCode, Reason reason, boolean killed) {
         timers.cancel(ENTER_TIMER);
         timers.cancel(SILENT_TIMER);
-        boolean starved = !killed && ended.lackedMemory(exitCode);
-        Reason refusal = starved ? memoryKills.refusal(claim.run(), ended.lifeMs(System.nanoTime())) : Reason.NONE;
-        ended.gpuFault(exitCode).ifPresent(gpu -> gpuFaults.ended(gpu, why, claim.run(), System.nanoTime()));
-        claim.exited(ended.incarnation(), why, !killed && WorkerProcess.byItself(exitCode));
-        refuses(refusal);
+        boolean oomKilled = !killed && ended.wasOomKilled(exitCode);
+        Reason refusal = oomKilled ? memoryKills.refusal(claim.run(), ended.uptimeMs(System.nanoTime())) : Reason.NONE;
+        ended.gpuFault(exitCode).ifPresent(gpu -> gpuFaults.recordFault(gpu, reason, claim.run(), System.nanoTime()));
+        claim.exited(ended.incarnation(), reason, !killed && WorkerProcess.isCrash(exitCode));
+        reportRefusal(refusal);
     }
 
     void forgetGpuFaults() {
@@ -121,11 +121,11 @@ final class SlotRun {
     // ---- messages from coordinators
 
     void onToSlot(SlotProtocol.ToSlot message) {
-        if (message instanceof SlotProtocol.Claim wanted) {
-            onClaim(wanted);
+        if (message instanceof SlotProtocol.Claim request) {
+            onClaim(request);
         } else if (message instanceof SlotProtocol.Deliver deliver) {
             if (process.isUp() && process.runs(deliver.member()) && hasFiles(deliver.message())) {
-                passed(deliver.message());
+                trackProgress(deliver.message());
                 process.tell(deliver.message());
             }
         } else if (message instanceof SlotProtocol.Expel expel) {
@@ -134,14 +134,14 @@ final class SlotRun {
             }
         } else if (message instanceof SlotProtocol.ExpelIfSilent expel) {
             if (process.runs(expel.member())) {
-                timers.startSingleTimer(SILENT_TIMER, new WorkerActor.Kill(expel.reason()), SIGN_OF_LIFE_WITHIN);
+                timers.startSingleTimer(SILENT_TIMER, new WorkerActor.Kill(expel.reason()), LIVENESS_TIMEOUT);
             }
         } else if (message instanceof SlotProtocol.Release release && claim.serves(release.run())) {
-            if (linkTrouble != null && release.reason().equals(linkTrouble.english())) {
-                process.failed(linkTrouble);
-                takesNoPart(release.run(), release.reason());
+            if (linkFailure != null && release.reason().equals(linkFailure.english())) {
+                process.failed(linkFailure);
+                logExclusion(release.run(), release.reason());
             } else if (generation == 0) {
-                takesNoPart(release.run(), release.reason());
+                logExclusion(release.run(), release.reason());
             }
             leave(release.reason());
             changed.run();
@@ -149,17 +149,17 @@ final class SlotRun {
     }
 
     /** Logs an exclusion locally, because the machine's owner may read this log instead of the cluster's status. */
-    private void takesNoPart(RunId run, String reason) {
+    private void logExclusion(RunId run, String reason) {
         context.getLog().warn("worker {} takes no part in run {}: {}", worker, run, reason);
     }
 
     /** Tracks the process's generation and step from the messages that are relayed to it. */
-    private void passed(WorkerProtocol.ToWorker message) {
+    private void trackProgress(WorkerProtocol.ToWorker message) {
         if (message instanceof WorkerProtocol.Enter enter) {
-            boolean other = generation != enter.plan().generation().number();
+            boolean newGeneration = generation != enter.plan().generation().number();
             generation = enter.plan().generation().number();
             step = Math.max(step, enter.plan().base().step());
-            if (other) {
+            if (newGeneration) {
                 changed.run();
             }
         } else if (message instanceof WorkerProtocol.Recorded recorded) {
@@ -172,7 +172,7 @@ final class SlotRun {
      * dropped, because the coordinator resends it until it is answered.
      */
     private boolean hasFiles(WorkerProtocol.ToWorker message) {
-        if (!(message instanceof WorkerProtocol.Enter enter) || !claim.isFromElsewhere()) {
+        if (!(message instanceof WorkerProtocol.Enter enter) || !claim.usesCopies()) {
             return true;
         }
         if (copies.has(claim.setup(), enter.plan())) {
@@ -188,28 +188,28 @@ final class SlotRun {
         transfers.fetched(fetched.failure());
     }
 
-    private void onClaim(SlotProtocol.Claim wanted) {
-        SlotClaim.Answer answer = claim.decide(wanted, System.nanoTime());
+    private void onClaim(SlotProtocol.Claim request) {
+        SlotClaim.Answer answer = claim.decide(request, System.nanoTime());
         if (answer == SlotClaim.Answer.BUSY) {
-            claim.refuse(wanted);
+            claim.refuse(request);
             return;
         }
         if (answer == SlotClaim.Answer.TAKE_OVER) {
-            leave("run " + wanted.setup().run()
+            leave("run " + request.setup().run()
                     + " takes the slot, because the previous coordinator has been gone too long");
-        } else if (claim.isOutdatedBy(wanted.setup())) {
+        } else if (claim.isOutdatedBy(request.setup())) {
             leave("the recipe of run " + claim.run() + " has changed");
         }
         ActorRef<SlotProtocol.FromSlot> before = claim.coordinator();
-        if (before != null && !before.equals(wanted.coordinator())) {
+        if (before != null && !before.equals(request.coordinator())) {
             context.unwatch(before);
         }
-        if (!wanted.coordinator().equals(before)) {
-            context.watchWith(wanted.coordinator(), new CoordinatorGone(wanted.coordinator()));
+        if (!request.coordinator().equals(before)) {
+            context.watchWith(request.coordinator(), new CoordinatorGone(request.coordinator()));
         }
-        claim.take(wanted);
-        if (claim.isFromElsewhere()) {
-            copies.enters(claim.run(), worker);
+        claim.take(request);
+        if (claim.usesCopies()) {
+            copies.retain(claim.run(), worker);
         }
         enterRun();
         changed.run();
@@ -227,30 +227,30 @@ final class SlotRun {
         if (claim.coordinator() != null) {
             context.unwatch(claim.coordinator());
         }
-        copies.leaves(claim.run(), worker);
+        copies.release(claim.run(), worker);
         generation = 0;
         step = 0;
         claim.clear();
     }
 
     void enterRun() {
-        if (process.isUp() && claim.run() != null && !refuses(gpuFaults.refusal(claim.setup()))) {
+        if (process.isUp() && claim.run() != null && !reportRefusal(gpuFaults.refusal(claim.setup()))) {
             offered = false;
             enteredNs = System.nanoTime();
             process.tell(new WorkerProtocol.EnterRun(setup(), process.member()));
-            timers.startTimerWithFixedDelay(ENTER_TIMER, new EnterAgain(), ENTER_AGAIN);
+            timers.startTimerWithFixedDelay(ENTER_TIMER, new EnterAgain(), ENTER_RETRY_INTERVAL);
         }
     }
 
     private RunSetup setup() {
-        return claim.isFromElsewhere() ? copies.local(claim.setup()) : claim.setup();
+        return claim.usesCopies() ? copies.local(claim.setup()) : claim.setup();
     }
 
     void onEnterAgain() {
         if (!process.isUp() || claim.run() == null || offered) {
             timers.cancel(ENTER_TIMER);
-        } else if (System.nanoTime() - enteredNs > OFFER_WITHIN.toNanos()) {
-            process.kill(ReasonCode.NO_RUN_ANSWER.of(claim.run(), OFFER_WITHIN.toSeconds()));
+        } else if (System.nanoTime() - enteredNs > OFFER_TIMEOUT.toNanos()) {
+            process.kill(ReasonCode.NO_RUN_ANSWER.of(claim.run(), OFFER_TIMEOUT.toSeconds()));
         } else {
             process.tell(new WorkerProtocol.EnterRun(setup(), process.member()));
         }
@@ -270,9 +270,9 @@ final class SlotRun {
             return;
         }
         timers.cancel(SILENT_TIMER);
-        if (message instanceof WorkerProtocol.Opening still) {
-            enteredNs = still.progress().equals(opening) ? enteredNs : System.nanoTime();
-            opening = still.progress();
+        if (message instanceof WorkerProtocol.Opening report) {
+            enteredNs = report.progress().equals(opening) ? enteredNs : System.nanoTime();
+            opening = report.progress();
             return;
         }
         if (!offered && (message instanceof WorkerProtocol.Offered || message instanceof WorkerProtocol.Refused)) {
@@ -280,31 +280,31 @@ final class SlotRun {
             timers.cancel(ENTER_TIMER);
         }
         if (message instanceof WorkerProtocol.Unreached unreached) {
-            linkTrouble = unreached.reason();
+            linkFailure = unreached.reason();
         }
-        if (message instanceof WorkerProtocol.Saved part && claim.isFromElsewhere()) {
+        if (message instanceof WorkerProtocol.Saved part && claim.usesCopies()) {
             context.pipeToSelf(transfers.send(part), (done, failure) -> new Sent(part, failure));
-        } else if (message instanceof WorkerProtocol.Notified told
-                && told.notice() instanceof StepNotice.Heartbeat beat) {
-            claim.heard(new WorkerProtocol.Notified(told.run(), member, transfers.addTo(beat)));
+        } else if (message instanceof WorkerProtocol.Notified notified
+                && notified.notice() instanceof StepNotice.Heartbeat beat) {
+            claim.forwardToCoordinator(new WorkerProtocol.Notified(notified.run(), member, transfers.addTo(beat)));
         } else {
-            claim.heard(message);
+            claim.forwardToCoordinator(message);
         }
     }
 
     void onSent(Sent sent) {
         WorkerProtocol.PartReport report = transfers.sent(sent.part(), sent.failure());
         if (claim.serves(sent.part().run())) {
-            claim.heard(report);
+            claim.forwardToCoordinator(report);
         }
     }
 
     /** Reports a non-empty refusal to the slot's run, and returns whether there was one. */
-    private boolean refuses(Reason refusal) {
+    private boolean reportRefusal(Reason refusal) {
         if (!refusal.isEmpty()) {
             process.failed(refusal);
-            takesNoPart(claim.run(), refusal.english());
-            claim.heard(new WorkerProtocol.Refused(claim.run(), process.member(), refusal));
+            logExclusion(claim.run(), refusal.english());
+            claim.forwardToCoordinator(new WorkerProtocol.Refused(claim.run(), process.member(), refusal));
         }
         return !refusal.isEmpty();
     }

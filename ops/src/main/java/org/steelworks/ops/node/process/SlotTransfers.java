@@ -49,7 +49,7 @@ final class SlotTransfers {
     void fetched(Throwable failure) {
         fetching = false;
         if (failure != null) {
-            LOG.warn("worker {}: the files that its run starts from cannot be copied: {}", worker, why(failure));
+            LOG.warn("worker {}: the files that its run starts from cannot be copied: {}", worker, causeMessage(failure));
         }
     }
 
@@ -73,7 +73,7 @@ final class SlotTransfers {
                         part.member(),
                         part.generation(),
                         part.step(),
-                        "its part was not copied to the run's checkpoints: " + why(failure));
+                        "its part was not copied to the run's checkpoints: " + causeMessage(failure));
     }
 
     /** A fetch counts as the worker's progress, and a part counts as saved only once it has arrived. */
@@ -86,7 +86,7 @@ final class SlotTransfers {
         return new StepNotice.Heartbeat(beat.generation(), progress, savedThrough, beat.missing());
     }
 
-    private static String why(Throwable failure) {
+    private static String causeMessage(Throwable failure) {
         return Futures.message(failure.getCause() == null ? failure : failure.getCause());
     }
 }

@@ -27,7 +27,7 @@ import org.steelworks.ops.transfer.copy.RunCopies;
  * up to its successor ({@link KeptWorkers}). A restart of the actor kills the process.
  */
 public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
-    private static final Duration DRAIN_AGAIN = Duration.ofMillis(250);
+    private static final Duration DRAIN_RETRY_INTERVAL = Duration.ofMillis(250);
 
     public sealed interface Command
             permits Kill,
@@ -68,7 +68,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private final KeptWorkers kept;
     private final WorkerId worker;
-    private final Reports reports;
+    private final Reports listener;
     private final TimerScheduler<Command> timers;
     private final ActorRef<SlotProtocol.ToSlot> slot;
     private final SlotClaim claim;
@@ -85,9 +85,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             boolean drained,
             RestartSchedule schedule,
             Clock clock,
-            Reports reports) {
+            Reports listener) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new WorkerActor(
-                context, settings, streams, kept, copies, slot, drained, schedule, clock, reports, timers)));
+                context, settings, streams, kept, copies, slot, drained, schedule, clock, listener, timers)));
     }
 
     private WorkerActor(
@@ -100,28 +100,28 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             boolean drained,
             RestartSchedule schedule,
             Clock clock,
-            Reports reports,
+            Reports listener,
             TimerScheduler<Command> timers) {
         super(context);
         this.kept = kept;
         this.worker = new WorkerId(settings.node(), slot);
         this.drained = drained;
-        this.reports = reports;
+        this.listener = listener;
         this.timers = timers;
         this.slot = context.spawn(forwarding(context.getSelf(), ToSlot::new), "slot");
         ActorRef<WorkerProtocol.FromWorker> inbox =
                 context.spawn(forwarding(context.getSelf(), FromProcess::new), "inbox");
-        this.claim = new SlotClaim(worker, this.slot, settings.runsLeave());
+        this.claim = new SlotClaim(worker, this.slot, settings.runsMayMove());
         this.process = new SlotProcess(
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
         this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
         register();
-        KeptWorkers.Kept before = kept.take(slot);
-        if (before == null) {
+        KeptWorkers.Kept keptProcess = kept.take(slot);
+        if (keptProcess == null) {
             process.start();
         } else {
-            run.adopt(before);
-            process.adopt(before);
+            run.adopt(keptProcess);
+            process.adopt(keptProcess);
         }
     }
 
@@ -136,7 +136,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(ToSlot.class, to -> handle(() -> onToSlot(to.message())))
-                .onMessage(FromProcess.class, said -> handle(() -> onFromProcess(said.message())))
+                .onMessage(FromProcess.class, wrapper -> handle(() -> onFromProcess(wrapper.message())))
                 .onMessage(SlotProcess.Ended.class, ended -> handle(() -> process.onEnded(ended)))
                 .onMessage(SlotProcess.Start.class, start -> handle(process::start))
                 .onMessage(SlotProcess.NotUp.class, late -> handle(() -> process.onNotUp(late)))
@@ -167,7 +167,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     }
 
     private void onFromProcess(WorkerProtocol.FromWorker message) {
-        process.heard();
+        process.recordActivity();
         if (message instanceof WorkerProtocol.Up up) {
             if (process.onUp(up)) {
                 run.enterRun();
@@ -216,7 +216,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             return this;
         }
         if (claim.askToLeave()) {
-            timers.startSingleTimer(new DrainAgain(), DRAIN_AGAIN);
+            timers.startSingleTimer(new DrainAgain(), DRAIN_RETRY_INTERVAL);
             return this;
         }
         if (claim.run() != null) {
@@ -230,7 +230,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private void report() {
         boolean inRun = claim.run() != null;
         SlotStatus.State free = drained ? SlotStatus.State.DRAINED : SlotStatus.State.IDLE;
-        reports.changed(process.status(
+        listener.changed(process.status(
                 inRun ? SlotStatus.State.IN_RUN : free,
                 inRun ? claim.run().toString() : "",
                 run.generation(),

@@ -55,7 +55,7 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
         arguments.addAll(List.of("--udp", settings.udpHosts().get(slot)));
         arguments.addAll(List.of("--threads", Integer.toString(settings.threads())));
         Map<String, String> environment = new HashMap<>(WorkerJvm.environment(settings.threads()));
-        environment.putAll(CudaDevices.here().environment(slot));
+        environment.putAll(CudaDevices.detect().environment(slot));
         return new WorkerCommand(arguments, environment, log);
     }
 

@@ -16,7 +16,7 @@ import org.steelworks.core.id.WorkerId;
  * under its own key, so a request goes to the node that it names.
  */
 public final class WorkerControl {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** A request to a node's worker supervisor. */
     public sealed interface Wish extends Message {}
@@ -88,13 +88,13 @@ public final class WorkerControl {
 
     /** @param doneIfAbsent the outcome if the node has no supervisor of workers */
     private static CompletionStage<Answer> ask(
-            ActorSystem<?> system, String node, Function<ActorRef<Answer>, Wish> wish, boolean doneIfAbsent) {
+            ActorSystem<?> system, String node, Function<ActorRef<Answer>, Wish> request, boolean doneIfAbsent) {
         ServiceKey<Wish> key = key(node);
         return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
-                        system.receptionist(), replyTo -> Receptionist.find(key, replyTo), PATIENCE, system.scheduler())
+                        system.receptionist(), replyTo -> Receptionist.find(key, replyTo), TIMEOUT, system.scheduler())
                 .thenCompose(listing -> listing.getServiceInstances(key).stream()
                         .findAny()
-                        .map(workers -> AskPattern.ask(workers, wish::apply, PATIENCE, system.scheduler()))
+                        .map(workers -> AskPattern.ask(workers, request::apply, TIMEOUT, system.scheduler()))
                         .orElseGet(() -> CompletableFuture.completedFuture(new Answer(
                                 doneIfAbsent,
                                 "no node " + node + " with workers is in the cluster now; steel status lists them"))));

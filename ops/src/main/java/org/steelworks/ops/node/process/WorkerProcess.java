@@ -15,22 +15,22 @@ import org.steelworks.ops.platform.machine.CudaDevices;
  */
 public final class WorkerProcess {
     private static final int TAIL_LINES = 5;
-    private static final int SIGNALS_FROM = 128;
+    private static final int SIGNAL_EXIT_BASE = 128;
     private static final int SIGKILL = 9;
     private static final int SIGTERM = 15;
     private static final int SIGINT = 2;
 
     private final ChildProcess process;
     private final WorkerCommand command;
-    private final long logFrom;
+    private final long logOffset;
     private final long incarnation;
     private final long startedNs;
-    private final long memoryKills = MemoryKills.counted();
+    private final long oomKillsAtStart = MemoryKills.kernelKillCount();
 
-    private WorkerProcess(ChildProcess process, WorkerCommand command, long logFrom, long incarnation, long startedNs) {
+    private WorkerProcess(ChildProcess process, WorkerCommand command, long logOffset, long incarnation, long startedNs) {
         this.process = process;
         this.command = command;
-        this.logFrom = logFrom;
+        this.logOffset = logOffset;
         this.incarnation = incarnation;
         this.startedNs = startedNs;
     }
@@ -39,8 +39,8 @@ public final class WorkerProcess {
             WorkerSettings settings, WorkerId worker, long incarnation, int stream, String nodeActor, long nowNs)
             throws IOException {
         WorkerCommand command = WorkerCommand.of(settings, worker, incarnation, stream, nodeActor);
-        long logFrom = command.prepareLog();
-        return new WorkerProcess(command.start(), command, logFrom, incarnation, nowNs);
+        long logOffset = command.prepareLog();
+        return new WorkerProcess(command.start(), command, logOffset, incarnation, nowNs);
     }
 
     long pid() {
@@ -51,7 +51,7 @@ public final class WorkerProcess {
         return incarnation;
     }
 
-    long lifeMs(long nowNs) {
+    long uptimeMs(long nowNs) {
         return (nowNs - startedNs) / 1_000_000;
     }
 
@@ -75,10 +75,10 @@ public final class WorkerProcess {
                     ? killedBecause
                     : ReasonCode.PROCESS_REPLACED.of(killedBecause);
         }
-        if (lackedMemory(exitCode)) {
+        if (wasOomKilled(exitCode)) {
             return ReasonCode.PROCESS_OUT_OF_MEMORY.of();
         }
-        if (exitCode == SIGNALS_FROM + SIGKILL) {
+        if (exitCode == SIGNAL_EXIT_BASE + SIGKILL) {
             return ReasonCode.PROCESS_KILLED.of();
         }
         Optional<DeviceFault> fault = gpuFault(exitCode);
@@ -86,23 +86,23 @@ public final class WorkerProcess {
             String gpu = command.environment().getOrDefault(CudaDevices.VARIABLE, "0");
             return ReasonCode.GPU_ERROR.of(gpu, fault.get().text());
         }
-        Reason how = exitCode > SIGNALS_FROM
-                ? ReasonCode.PROCESS_SIGNALLED.of(exitCode - SIGNALS_FROM)
+        Reason exitReason = exitCode > SIGNAL_EXIT_BASE
+                ? ReasonCode.PROCESS_SIGNALLED.of(exitCode - SIGNAL_EXIT_BASE)
                 : ReasonCode.PROCESS_EXITED.of(exitCode);
-        String words = LogTail.read(command.log(), logFrom, TAIL_LINES);
-        if (words.isEmpty()) {
-            return how;
+        String logTail = LogTail.read(command.log(), logOffset, TAIL_LINES);
+        if (logTail.isEmpty()) {
+            return exitReason;
         }
-        String advice = ProcessLimits.advice(words);
-        return how.and(Reason.plain(advice)).with(ReasonCode.LOG_TAIL.of(command.log(), words));
+        String advice = ProcessLimits.advice(logTail);
+        return exitReason.and(Reason.plain(advice)).with(ReasonCode.LOG_TAIL.of(command.log(), logTail));
     }
 
     /**
      * Whether the process was probably OOM-killed. The kernel's counter is machine-wide, so a kill by the node can look
      * the same.
      */
-    boolean lackedMemory(int exitCode) {
-        return exitCode == SIGNALS_FROM + SIGKILL && MemoryKills.counted() > memoryKills;
+    boolean wasOomKilled(int exitCode) {
+        return exitCode == SIGNAL_EXIT_BASE + SIGKILL && MemoryKills.kernelKillCount() > oomKillsAtStart;
     }
 
     /** Returns the GPU error that ended the process, if that was the cause. */
@@ -110,11 +110,11 @@ public final class WorkerProcess {
         if (exitCode != GPU_FAULT) {
             return Optional.empty();
         }
-        String words = LogTail.read(command.log(), logFrom, TAIL_LINES);
-        int at = words.lastIndexOf(GPU_FAULT_LINE);
+        String logTail = LogTail.read(command.log(), logOffset, TAIL_LINES);
+        int at = logTail.lastIndexOf(GPU_FAULT_LINE);
         String text = at < 0
                 ? "see " + command.log()
-                : words.substring(at + GPU_FAULT_LINE.length()).split(" \\| ", 2)[0];
+                : logTail.substring(at + GPU_FAULT_LINE.length()).split(" \\| ", 2)[0];
         return Optional.of(new DeviceFault(text));
     }
 
@@ -136,12 +136,12 @@ public final class WorkerProcess {
     /**
      * Whether the exit code indicates a crash of the process itself, rather than a kill, a GPU fault or a lost node.
      */
-    static boolean byItself(int exitCode) {
+    static boolean isCrash(int exitCode) {
         return exitCode != NODE_LOST
                 && exitCode != GPU_FAULT
-                && exitCode != SIGNALS_FROM + SIGKILL
-                && exitCode != SIGNALS_FROM + SIGTERM
-                && exitCode != SIGNALS_FROM + SIGINT;
+                && exitCode != SIGNAL_EXIT_BASE + SIGKILL
+                && exitCode != SIGNAL_EXIT_BASE + SIGTERM
+                && exitCode != SIGNAL_EXIT_BASE + SIGINT;
     }
 
     /** Returns a description that depends only on the exit code, for detecting repeated failures. */

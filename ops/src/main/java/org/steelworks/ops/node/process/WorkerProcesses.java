@@ -12,24 +12,24 @@ public final class WorkerProcesses {
 
     private WorkerProcesses() {}
 
-    public static boolean isOne(ProcessHandle process) {
-        return has(process, WorkerSettings.MAIN_CLASS);
+    public static boolean isWorker(ProcessHandle process) {
+        return hasArguments(process, WorkerSettings.MAIN_CLASS);
     }
 
     /** Whether the process is the worker with this id. */
-    public static boolean is(ProcessHandle process, String worker) {
-        return isOne(process) && has(process, "--worker", worker);
+    public static boolean isWorkerWithId(ProcessHandle process, String worker) {
+        return isWorker(process) && hasArguments(process, "--worker", worker);
     }
 
     /**
      * Returns the node process that started a worker, or empty if the node has exited and the worker was reparented.
      */
     public static Optional<ProcessHandle> node(ProcessHandle worker) {
-        return worker.parent().filter(parent -> has(parent, NODE_CLASS));
+        return worker.parent().filter(parent -> hasArguments(parent, NODE_CLASS));
     }
 
     /** Reads the arguments from /proc, because Java's process API does not report long command lines. */
-    private static boolean has(ProcessHandle process, String... arguments) {
+    private static boolean hasArguments(ProcessHandle process, String... arguments) {
         try {
             byte[] line = Files.readAllBytes(Path.of("/proc", Long.toString(process.pid()), "cmdline"));
             return new String(line, StandardCharsets.UTF_8).contains("\0" + String.join("\0", arguments) + "\0");

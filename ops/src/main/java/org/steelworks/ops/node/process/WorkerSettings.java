@@ -11,7 +11,7 @@ import java.util.List;
  * @param aeronDir the folder of the node's media driver
  * @param machine the name of the media driver in endpoints
  * @param udpHosts each slot's {@code host:port} for traffic from other machines, or an empty string for none
- * @param runsLeave whether a run may move from this node to one that does not share its folders
+ * @param runsMayMove whether a run may move from this node to one that does not share its folders
  * @param threads the number of compute threads per worker
  * @param heapMb the maximum Java heap of a worker
  * @param directMb the maximum direct memory of a worker, which holds all model state and frames
@@ -24,7 +24,7 @@ public record WorkerSettings(
         Path aeronDir,
         String machine,
         List<String> udpHosts,
-        boolean runsLeave,
+        boolean runsMayMove,
         int threads,
         int heapMb,
         long directMb,

@@ -36,7 +36,7 @@ import org.steelworks.ops.transfer.copy.RunCopies;
 public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Command> {
 
     /** Workers normally exit within 1 s of their node. Leftover workers are killed after this timeout. */
-    private static final Duration OLD_END_WITHIN = Duration.ofSeconds(3);
+    private static final Duration LEFTOVER_EXIT_TIMEOUT = Duration.ofSeconds(3);
 
     public sealed interface Command {}
 
@@ -49,7 +49,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     private record KillOld() implements Command {}
 
-    private record Wished(WorkerControl.Wish wish) implements Command {}
+    private record Wished(WorkerControl.Wish request) implements Command {}
 
     private final WorkerSettings settings;
     private final WorkerStreams streams;
@@ -59,7 +59,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     private final Consumer<SlotStatus> watcher;
     private final TimerScheduler<Command> timers;
     private final PidFile pids;
-    private final List<ProcessHandle> old = new ArrayList<>();
+    private final List<ProcessHandle> leftovers = new ArrayList<>();
     private final Map<Integer, ActorRef<WorkerActor.Command>> slots = new HashMap<>();
     private final Map<Integer, SlotStatus> statuses = new HashMap<>();
     private final RunCopies copies;
@@ -113,13 +113,13 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         this.watcher = watcher;
         this.timers = timers;
         this.pids = new PidFile(settings.dir());
-        pids.alive().stream().filter(process -> !kept.has(process.pid())).forEach(old::add);
+        pids.alive().stream().filter(process -> !kept.has(process.pid())).forEach(leftovers::add);
         this.copies = new RunCopies(context.getSystem(), settings.dir().resolve("copies"), kept.anyInRun());
         this.mark = new DrainMark(settings.dir());
         this.drained = mark.isSet();
-        ActorRef<WorkerControl.Wish> wishes = context.messageAdapter(WorkerControl.Wish.class, Wished::new);
-        context.getSystem().receptionist().tell(Receptionist.register(WorkerControl.key(settings.node()), wishes));
-        awaitOld();
+        ActorRef<WorkerControl.Wish> controlAdapter = context.messageAdapter(WorkerControl.Wish.class, Wished::new);
+        context.getSystem().receptionist().tell(Receptionist.register(WorkerControl.key(settings.node()), controlAdapter));
+        awaitLeftovers();
     }
 
     @Override
@@ -129,26 +129,26 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
                 .onMessage(KillOld.class, this::onKillOld)
                 .onMessage(Changed.class, this::onChanged)
                 .onMessage(KillWorker.class, this::onKillWorker)
-                .onMessage(Wished.class, this::onWished)
+                .onMessage(Wished.class, this::onControlRequest)
                 .build();
     }
 
     // ---- workers left over from the node's previous process
 
-    private void awaitOld() {
-        if (!old.isEmpty()) {
+    private void awaitLeftovers() {
+        if (!leftovers.isEmpty()) {
             getContext()
                     .getLog()
-                    .info("waiting for {} workers left over from this node's previous process", old.size());
+                    .info("waiting for {} workers left over from this node's previous process", leftovers.size());
         }
         CompletionStage<Void> gone =
-                CompletableFuture.allOf(old.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new));
+                CompletableFuture.allOf(leftovers.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new));
         getContext().pipeToSelf(gone, (done, failure) -> new OldGone(failure));
-        timers.startSingleTimer(new KillOld(), OLD_END_WITHIN);
+        timers.startSingleTimer(new KillOld(), LEFTOVER_EXIT_TIMEOUT);
     }
 
-    private Behavior<Command> onKillOld(KillOld late) {
-        for (ProcessHandle process : old) {
+    private Behavior<Command> onKillOld(KillOld timeout) {
+        for (ProcessHandle process : leftovers) {
             if (process.isAlive()) {
                 getContext()
                         .getLog()
@@ -161,7 +161,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     private Behavior<Command> onOldGone(OldGone gone) {
         timers.cancelAll();
-        old.clear();
+        leftovers.clear();
         for (int slot = 0; slot < settings.slots(); slot++) {
             slots.put(slot, spawn(slot));
         }
@@ -212,12 +212,12 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     // ---- operator requests
 
-    private Behavior<Command> onWished(Wished wished) {
-        if (wished.wish() instanceof WorkerControl.Restart restart) {
+    private Behavior<Command> onControlRequest(Wished message) {
+        if (message.request() instanceof WorkerControl.Restart restart) {
             restart.replyTo().tell(restart(restart.worker()));
-        } else if (wished.wish() instanceof WorkerControl.Drain drain) {
+        } else if (message.request() instanceof WorkerControl.Drain drain) {
             drain.replyTo().tell(drain(drain.drained()));
-        } else if (wished.wish() instanceof WorkerControl.Leave leave) {
+        } else if (message.request() instanceof WorkerControl.Leave leave) {
             setDrained(true);
             boolean left =
                     statuses.values().stream().allMatch(status -> status.run().isEmpty());
@@ -232,7 +232,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         if (slot == null) {
             return new WorkerControl.Answer(
                     false,
-                    old.isEmpty()
+                    leftovers.isEmpty()
                             ? "node " + settings.node() + " has no worker " + worker + "; it has " + settings.slots()
                                     + ", numbered from w0"
                             : "the workers of " + settings.node() + " start in a moment");
@@ -241,24 +241,24 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         return new WorkerControl.Answer(true, "worker " + worker + " is being restarted");
     }
 
-    private WorkerControl.Answer drain(boolean wanted) {
+    private WorkerControl.Answer drain(boolean shouldDrain) {
         String node = "node " + settings.node();
         try {
-            mark.set(wanted);
+            mark.set(shouldDrain);
         } catch (IOException e) {
             getContext().getLog().error("{} cannot record whether it is drained", node, e);
             return new WorkerControl.Answer(false, node + " cannot write to its folder: " + e.getMessage());
         }
-        setDrained(wanted);
+        setDrained(shouldDrain);
         return new WorkerControl.Answer(
                 true,
-                wanted
+                shouldDrain
                         ? "the workers of " + node + " leave their runs and take no new ones"
                         : "the workers of " + node + " are available for runs");
     }
 
-    private void setDrained(boolean wanted) {
-        drained = wanted;
-        slots.values().forEach(worker -> worker.tell(new WorkerActor.Drain(wanted)));
+    private void setDrained(boolean shouldDrain) {
+        drained = shouldDrain;
+        slots.values().forEach(worker -> worker.tell(new WorkerActor.Drain(shouldDrain)));
     }
 }

@@ -22,8 +22,8 @@ import org.steelworks.ops.platform.health.CountedMailboxes;
  * stopped actor is reported once.
  */
 public final class ActorHealthReporter extends AbstractBehavior<ActorHealthReporter.Command> {
-    private static final Duration LOOK_EVERY = Duration.ofMillis(500);
-    private static final long QUIET_MS = 2_000;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final long PROGRESS_REPORT_INTERVAL_MS = 2_000;
 
     /** Internal messages only: timer ticks and receptionist listings. */
     public sealed interface Command {}
@@ -34,7 +34,7 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
 
     private final ActorHealth health;
     private final CountedMailboxes mailboxes;
-    private final Map<String, ActorView> told = new HashMap<>();
+    private final Map<String, ActorView> lastReported = new HashMap<>();
     private Set<ActorRef<StatusBoard.Command>> boards = Set.of();
 
     private ActorHealthReporter(ActorContext<Command> context, ActorHealth health) {
@@ -48,7 +48,7 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
 
     public static Behavior<Command> create(ActorHealth health) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
+            timers.startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
             return new ActorHealthReporter(context, health);
         }));
     }
@@ -56,7 +56,7 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Look.class, this::onLook)
+                .onMessage(Look.class, this::onTick)
                 .onMessage(Boards.class, this::onBoards)
                 .build();
     }
@@ -64,35 +64,35 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
     private Behavior<Command> onBoards(Boards next) {
         Set<ActorRef<StatusBoard.Command>> added = new HashSet<>(next.actors());
         added.removeAll(boards);
-        for (ActorView view : told.values()) {
+        for (ActorView view : lastReported.values()) {
             added.forEach(board -> board.tell(new StatusBoard.ActorChanged(view)));
         }
         boards = next.actors();
         return this;
     }
 
-    private Behavior<Command> onLook(Look look) {
-        health.pulses().forEach((path, pulse) -> {
+    private Behavior<Command> onTick(Look tick) {
+        health.statsByPath().forEach((path, pulse) -> {
             ActorView view = pulse.view(path, mailboxes.length(path), mailboxes.oldestMs(path));
-            if (worthTelling(told.get(path), view)) {
-                told.put(path, view);
+            if (shouldReport(lastReported.get(path), view)) {
+                lastReported.put(path, view);
                 boards.forEach(board -> board.tell(new StatusBoard.ActorChanged(view)));
             }
             if (pulse.stopped()) {
-                health.pulses().remove(path, pulse);
+                health.statsByPath().remove(path, pulse);
                 mailboxes.remove(path);
-                told.remove(path);
+                lastReported.remove(path);
             }
         });
         return this;
     }
 
-    private static boolean worthTelling(ActorView before, ActorView now) {
+    private static boolean shouldReport(ActorView before, ActorView now) {
         if (before == null || before.state() != now.state() || before.restarts() != now.restarts()) {
             return true;
         }
         boolean moved = before.mailbox() != now.mailbox() || before.progressMs() != now.progressMs();
-        return (moved && now.progressMs() - before.progressMs() >= QUIET_MS)
+        return (moved && now.progressMs() - before.progressMs() >= PROGRESS_REPORT_INTERVAL_MS)
                 || Math.abs(now.mailbox() - before.mailbox()) > before.mailbox() / 2 + 1;
     }
 }

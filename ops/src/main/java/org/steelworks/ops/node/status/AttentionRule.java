@@ -21,7 +21,7 @@ final class AttentionRule {
     /** The scheduler reports every 5 s. */
     static final long SCHEDULER_SILENT_MS = 15_000;
     /** How long a job may wait without an alert, for example for a worker to restart. */
-    static final long WAITS_MS = 60_000;
+    static final long MAX_WAIT_MS = 60_000;
     /** The window in which a worker's restarts are counted. */
     static final long RESTARTS_WITHIN_MS = 600_000;
 
@@ -29,11 +29,11 @@ final class AttentionRule {
      * The tolerated clock skew. It exceeds a message's delay, including that of a reading that is replayed to a new
      * board.
      */
-    private static final long CLOCK_MS = 10_000;
+    private static final long MAX_CLOCK_SKEW_MS = 10_000;
 
-    private static final int MANY_ENDS = 5;
+    private static final int RESTART_ALERT_THRESHOLD = 5;
     private static final long UNREACHABLE_MS = 10_000;
-    private static final long STARTS_MS = 30_000;
+    private static final long STARTUP_GRACE_MS = 30_000;
     private static final long STUCK_MS = 120_000;
     private static final long FIRST_STEP_MS = 600_000;
     private static final int STUCK_STEPS = 20;
@@ -41,7 +41,7 @@ final class AttentionRule {
     private static final long UNKNOWN_INTERVAL_MS = 2 * 3_600_000L;
     private static final long GIGABYTE = 1_000_000_000L;
 
-    private final List<Attention> found = new ArrayList<>();
+    private final List<Attention> alerts = new ArrayList<>();
     private final ClusterFacts facts;
     private final long now;
 
@@ -70,35 +70,35 @@ final class AttentionRule {
         facts.slowWorkers().forEach(rule::slow);
         facts.jobs().forEach(rule::job);
         facts.jobs().forEach(rule::mirror);
-        rule.found.sort(Comparator.comparing(Attention::kind).thenComparingLong(Attention::sinceMs));
-        return List.copyOf(rule.found);
+        rule.alerts.sort(Comparator.comparing(Attention::kind).thenComparingLong(Attention::sinceMs));
+        return List.copyOf(rule.alerts);
     }
 
     /**
      * Returns the alerts in {@code now}, keeping the earlier start time of those that were already in {@code before}.
      */
-    static List<Attention> lasting(List<Attention> before, List<Attention> now) {
+    static List<Attention> withOriginalStartTimes(List<Attention> before, List<Attention> now) {
         return now.stream()
-                .map(one -> before.stream()
-                        .filter(other -> other.kind() == one.kind()
-                                && other.subject().equals(one.subject())
-                                && other.sinceMs() < one.sinceMs())
+                .map(alert -> before.stream()
+                        .filter(previous -> previous.kind() == alert.kind()
+                                && previous.subject().equals(alert.subject())
+                                && previous.sinceMs() < alert.sinceMs())
                         .findFirst()
                         .map(first ->
-                                new Attention(one.kind(), one.subject(), first.sinceMs(), one.words(), one.detail()))
-                        .orElse(one))
+                                new Attention(alert.kind(), alert.subject(), first.sinceMs(), alert.words(), alert.detail()))
+                        .orElse(alert))
                 .toList();
     }
 
-    private void add(Kind kind, String subject, long sinceMs, Reason detail, Object... words) {
-        List<String> texts = Stream.of(words).map(Object::toString).toList();
-        found.add(new Attention(kind, subject, sinceMs, texts, detail == null ? Reason.NONE : detail));
+    private void add(Kind kind, String subject, long sinceMs, Reason detail, Object... arguments) {
+        List<String> texts = Stream.of(arguments).map(Object::toString).toList();
+        alerts.add(new Attention(kind, subject, sinceMs, texts, detail == null ? Reason.NONE : detail));
     }
 
     private void scheduler() {
         ClusterFacts.Scheduler scheduler = facts.scheduler();
-        if (now - scheduler.heardMs() >= SCHEDULER_SILENT_MS) {
-            add(Kind.NO_SCHEDULER, "", scheduler.heardMs(), Reason.NONE);
+        if (now - scheduler.receivedMs() >= SCHEDULER_SILENT_MS) {
+            add(Kind.NO_SCHEDULER, "", scheduler.receivedMs(), Reason.NONE);
         } else if (!scheduler.accepting()) {
             add(Kind.SCHEDULER_REFUSES, "", scheduler.sinceMs(), scheduler.reason(), scheduler.node());
         }
@@ -126,22 +126,22 @@ final class AttentionRule {
                 add(Kind.NODE_LOST, node.name(), node.sinceMs(), Reason.NONE, node.name());
             }
         }
-        int wanted =
+        int expected =
                 facts.nodes().stream().mapToInt(NodeFigures::controlNodes).max().orElse(0);
-        if (control < wanted && !facts.members().isEmpty()) {
-            add(Kind.CONTROL_NODES_MISSING, "", now, Reason.NONE, control, wanted);
+        if (control < expected && !facts.members().isEmpty()) {
+            add(Kind.CONTROL_NODES_MISSING, "", now, Reason.NONE, control, expected);
         }
     }
 
     private void disks(NodeFigures node) {
         for (NodeFigures.Disk disk : node.disks()) {
-            double share = disk.total() == 0 ? 1 : (double) disk.free() / disk.total();
+            double freeFraction = disk.total() == 0 ? 1 : (double) disk.free() / disk.total();
             Kind kind = null;
             if (disk.shared()) {
-                kind = share < 0.05 ? Kind.SHARED_MEMORY_FULL : null;
-            } else if ((disk.free() < GIGABYTE && share < 0.1) || share < 0.005) {
+                kind = freeFraction < 0.05 ? Kind.SHARED_MEMORY_FULL : null;
+            } else if ((disk.free() < GIGABYTE && freeFraction < 0.1) || freeFraction < 0.005) {
                 kind = Kind.DISK_FULL;
-            } else if (disk.free() < 50 * GIGABYTE && share < 0.05) {
+            } else if (disk.free() < 50 * GIGABYTE && freeFraction < 0.05) {
                 kind = Kind.DISK_LOW;
             }
             if (kind != null) {
@@ -151,10 +151,10 @@ final class AttentionRule {
     }
 
     private void clock(NodeFigures node) {
-        long differs = Math.abs(node.clockAheadMs());
-        if (differs >= CLOCK_MS) {
-            String by = differs < 2 * 60_000 ? differs / 1000 + " s" : differs / 60_000 + " min";
-            add(Kind.CLOCK_WRONG, node.node(), node.heardMs(), Reason.NONE, node.node(), by);
+        long skewMs = Math.abs(node.clockAheadMs());
+        if (skewMs >= MAX_CLOCK_SKEW_MS) {
+            String skewText = skewMs < 2 * 60_000 ? skewMs / 1000 + " s" : skewMs / 60_000 + " min";
+            add(Kind.CLOCK_WRONG, node.node(), node.heardMs(), Reason.NONE, node.node(), skewText);
         }
     }
 
@@ -167,11 +167,11 @@ final class AttentionRule {
     }
 
     private void worker(WorkerView worker) {
-        int ends = facts.workerEnds().getOrDefault(worker.id(), 0);
+        int restarts = facts.workerExits().getOrDefault(worker.id(), 0);
         if (worker.state() == WorkerView.State.STOPPED) {
             add(Kind.WORKER_GIVEN_UP, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id());
-        } else if (ends >= MANY_ENDS) {
-            add(Kind.WORKER_RESTARTS, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id(), ends);
+        } else if (restarts >= RESTART_ALERT_THRESHOLD) {
+            add(Kind.WORKER_RESTARTS, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id(), restarts);
         }
     }
 
@@ -196,17 +196,17 @@ final class AttentionRule {
         }
     }
 
-    private void add(Kind kind, JobView job, long sinceMs, Reason detail, Object... more) {
-        List<Object> words = new ArrayList<>(List.of(job.id().value(), job.name()));
-        words.addAll(List.of(more));
-        add(kind, job.id().value(), sinceMs, detail, words.toArray());
+    private void add(Kind kind, JobView job, long sinceMs, Reason detail, Object... extraArguments) {
+        List<Object> arguments = new ArrayList<>(List.of(job.id().value(), job.name()));
+        arguments.addAll(List.of(extraArguments));
+        add(kind, job.id().value(), sinceMs, detail, arguments.toArray());
     }
 
     private void waiting(JobView job, RunFacts run) {
-        Reason reason = RunFacts.waits(job);
-        long waits = run.waitMs() == 0 ? 0 : now - run.waitMs();
+        Reason reason = RunFacts.waitReason(job);
+        long waitedMs = run.waitMs() == 0 ? 0 : now - run.waitMs();
         if (job.state() == JobState.QUEUED) {
-            if (reason.is(ReasonCode.CLUSTER_TOO_SMALL) && waits >= STARTS_MS) {
+            if (reason.is(ReasonCode.CLUSTER_TOO_SMALL) && waitedMs >= STARTUP_GRACE_MS) {
                 add(
                         Kind.JOB_TOO_LARGE,
                         job,
@@ -215,7 +215,7 @@ final class AttentionRule {
                         reason.arguments().toArray());
             }
         } else if (!reason.isEmpty()) {
-            if (waits >= WAITS_MS) {
+            if (waitedMs >= MAX_WAIT_MS) {
                 add(Kind.JOB_WAITS, job, run.waitMs(), reason);
             }
         } else if (job.cleaning() == null) {
@@ -225,10 +225,10 @@ final class AttentionRule {
 
     private void stuck(JobView job, RunFacts run) {
         long since = run.stepMs() == 0 ? run.sinceMs() : run.stepMs();
-        long allowed = Double.isNaN(run.stepSeconds())
+        long allowedMs = Double.isNaN(run.stepSeconds())
                 ? FIRST_STEP_MS
                 : Math.max(STUCK_MS, Math.round(STUCK_STEPS * 1000 * run.stepSeconds()));
-        if (now - since >= allowed && now - run.signs().workingMs() >= STUCK_MS) {
+        if (now - since >= allowedMs && now - run.signs().workingMs() >= STUCK_MS) {
             add(Kind.JOB_STUCK, job, since, Reason.NONE, run.step());
         }
     }

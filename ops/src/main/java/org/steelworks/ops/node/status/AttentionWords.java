@@ -11,31 +11,31 @@ public final class AttentionWords {
     /** The language of the API and the command line. */
     public static final AttentionWords ENGLISH = new AttentionWords("en");
 
-    private static final String TO_DO = ".do";
+    private static final String ADVICE_SUFFIX = ".do";
 
-    private final Properties words;
+    private final Properties templates;
 
     /** @param tag the tag of a supported language, such as {@code zh} */
     public AttentionWords(String tag) {
-        this.words = Resources.properties(AttentionWords.class, "attention_" + tag + ".properties");
+        this.templates = Resources.properties(AttentionWords.class, "attention_" + tag + ".properties");
     }
 
     /** Describes the problem. */
-    public String sentence(Attention attention) {
-        return say(attention.kind().key(), attention);
+    public String sentence(Attention alert) {
+        return format(alert.kind().key(), alert);
     }
 
     /** Describes how to fix the problem. */
-    public String toDo(Attention attention) {
-        return say(attention.kind().key() + TO_DO, attention);
+    public String advice(Attention alert) {
+        return format(alert.kind().key() + ADVICE_SUFFIX, alert);
     }
 
-    private String say(String key, Attention attention) {
-        return new MessageFormat(words.getProperty(key), Locale.ROOT)
-                .format(attention.words().toArray());
+    private String format(String key, Attention alert) {
+        return new MessageFormat(templates.getProperty(key), Locale.ROOT)
+                .format(alert.words().toArray());
     }
 
     Set<String> keys() {
-        return words.stringPropertyNames();
+        return templates.stringPropertyNames();
     }
 }

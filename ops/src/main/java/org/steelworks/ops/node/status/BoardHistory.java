@@ -19,10 +19,10 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * the board's thread.
  */
 final class BoardHistory {
-    private static final int MAX_ENDS = 50;
+    private static final int MAX_EXITS = 50;
 
     private final Map<String, RunFacts> runs = new HashMap<>();
-    private final Map<String, Deque<Long>> workerEnds = new HashMap<>();
+    private final Map<String, Deque<Long>> workerExits = new HashMap<>();
     private final Map<String, Long> unreachable = new HashMap<>();
     private final RefusedWorkers refusedWorkers = new RefusedWorkers();
     private final SlowWorkers slowWorkers = new SlowWorkers();
@@ -33,8 +33,8 @@ final class BoardHistory {
         this.scheduler = new ClusterFacts.Scheduler(nowMs, "", true, Reason.NONE, nowMs);
     }
 
-    void scheduler(ClusterFacts.Scheduler said) {
-        scheduler = said;
+    void scheduler(ClusterFacts.Scheduler report) {
+        scheduler = report;
     }
 
     /** {@code before} is the view that this one replaces, or null. */
@@ -46,7 +46,7 @@ final class BoardHistory {
             if (before != null && before.state().ended()) {
                 mirrors.forgetJob(id);
             }
-            runs.put(id, runs.getOrDefault(id, RunFacts.begun(nowMs)).seen(before, job, nowMs));
+            runs.put(id, runs.getOrDefault(id, RunFacts.initial(nowMs)).withView(before, job, nowMs));
         }
     }
 
@@ -62,11 +62,11 @@ final class BoardHistory {
     }
 
     void event(RunEvent event) {
-        mirrors.happened(event);
-        runs.computeIfPresent(event.job(), (job, facts) -> facts.happened(event));
+        mirrors.onEvent(event);
+        runs.computeIfPresent(event.job(), (job, facts) -> facts.withEvent(event));
         if (runs.containsKey(event.job())) {
-            refusedWorkers.happened(event);
-            slowWorkers.happened(event);
+            refusedWorkers.onEvent(event);
+            slowWorkers.onEvent(event);
         }
     }
 
@@ -75,15 +75,15 @@ final class BoardHistory {
         if (before == null || worker.restarts() <= before.restarts()) {
             return;
         }
-        Deque<Long> ends = workerEnds.computeIfAbsent(worker.id(), id -> new ArrayDeque<>());
-        ends.addLast(nowMs);
-        if (ends.size() > MAX_ENDS) {
-            ends.removeFirst();
+        Deque<Long> exits = workerExits.computeIfAbsent(worker.id(), id -> new ArrayDeque<>());
+        exits.addLast(nowMs);
+        if (exits.size() > MAX_EXITS) {
+            exits.removeFirst();
         }
     }
 
     void forgetWorker(String id) {
-        workerEnds.remove(id);
+        workerExits.remove(id);
     }
 
     /** Updates the reachability of the members, and returns the names of the nodes that are no longer members. */
@@ -120,14 +120,14 @@ final class BoardHistory {
             List<WorkerView> workers,
             Collection<JobView> jobs,
             long nowMs) {
-        Map<String, Integer> lately = new HashMap<>();
-        workerEnds.values().forEach(ends -> {
-            while (!ends.isEmpty() && nowMs - ends.getFirst() > AttentionRule.RESTARTS_WITHIN_MS) {
-                ends.removeFirst();
+        Map<String, Integer> recentExits = new HashMap<>();
+        workerExits.values().forEach(exits -> {
+            while (!exits.isEmpty() && nowMs - exits.getFirst() > AttentionRule.RESTARTS_WITHIN_MS) {
+                exits.removeFirst();
             }
         });
-        workerEnds.values().removeIf(Deque::isEmpty);
-        workerEnds.forEach((worker, ends) -> lately.put(worker, ends.size()));
+        workerExits.values().removeIf(Deque::isEmpty);
+        workerExits.forEach((worker, exits) -> recentExits.put(worker, exits.size()));
         return new ClusterFacts(
                 scheduler,
                 members,
@@ -136,10 +136,10 @@ final class BoardHistory {
                 unreachable,
                 nodes,
                 workers,
-                lately,
-                refusedWorkers.now(),
-                slowWorkers.now(),
-                mirrors.now(),
+                recentExits,
+                refusedWorkers.current(),
+                slowWorkers.current(),
+                mirrors.current(),
                 jobs,
                 runs);
     }

@@ -28,7 +28,7 @@ public final class BoardPost extends AbstractBehavior<BoardPost.Command> {
 
     private record Boards(Set<ActorRef<StatusBoard.Command>> actors) implements Command {}
 
-    private final Map<String, StatusBoard.Update> last = new HashMap<>();
+    private final Map<String, StatusBoard.Update> latestUpdates = new HashMap<>();
     private final Deque<StatusBoard.RunHappened> events = new ArrayDeque<>();
     private Set<ActorRef<StatusBoard.Command>> boards = Set.of();
 
@@ -47,17 +47,17 @@ public final class BoardPost extends AbstractBehavior<BoardPost.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Tell.class, this::onTell)
+                .onMessage(Tell.class, this::onBroadcast)
                 .onMessage(Boards.class, this::onBoards)
                 .build();
     }
 
-    private Behavior<Command> onTell(Tell tell) {
-        StatusBoard.Update update = tell.update();
+    private Behavior<Command> onBroadcast(Tell broadcast) {
+        StatusBoard.Update update = broadcast.update();
         if (update instanceof StatusBoard.WorkerChanged changed) {
-            last.put(changed.worker().id(), update);
+            latestUpdates.put(changed.worker().id(), update);
         } else if (update instanceof StatusBoard.NodeRead) {
-            last.put("", update);
+            latestUpdates.put("", update);
         } else if (update instanceof StatusBoard.RunHappened happened) {
             events.addLast(happened);
             if (events.size() > KEPT_EVENTS) {
@@ -72,7 +72,7 @@ public final class BoardPost extends AbstractBehavior<BoardPost.Command> {
         Set<ActorRef<StatusBoard.Command>> added = new HashSet<>(next.actors());
         added.removeAll(boards);
         for (ActorRef<StatusBoard.Command> board : added) {
-            last.values().forEach(board::tell);
+            latestUpdates.values().forEach(board::tell);
             events.forEach(board::tell);
         }
         boards = next.actors();

@@ -14,7 +14,7 @@ import org.apache.pekko.stream.typed.javadsl.ActorSource;
 
 /** Reads a {@link StatusBoard}. */
 record BoardSource(ActorRef<StatusBoard.Command> board, ActorSystem<?> system) implements ClusterStateSource {
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final int BUFFER = 2 * StatusBoard.KEPT_CHANGES;
     private static final String FULL = "full";
 
@@ -25,7 +25,7 @@ record BoardSource(ActorRef<StatusBoard.Command> board, ActorSystem<?> system) i
 
     @Override
     public CompletionStage<ClusterSnapshot> snapshot() {
-        return AskPattern.ask(board, StatusBoard.GetSnapshot::new, PATIENCE, system.scheduler());
+        return AskPattern.ask(board, StatusBoard.GetSnapshot::new, TIMEOUT, system.scheduler());
     }
 
     @Override
@@ -45,6 +45,6 @@ record BoardSource(ActorRef<StatusBoard.Command> board, ActorSystem<?> system) i
 
     @Override
     public CompletionStage<Boolean> dismiss(String node) {
-        return AskPattern.ask(board, replyTo -> new StatusBoard.Dismiss(node, replyTo), PATIENCE, system.scheduler());
+        return AskPattern.ask(board, replyTo -> new StatusBoard.Dismiss(node, replyTo), TIMEOUT, system.scheduler());
     }
 }

@@ -23,8 +23,8 @@ public final class BuildRule {
                 .filter(Objects::nonNull)
                 .findFirst();
         Set<String> others = new HashSet<>();
-        build.ifPresent(wanted ->
-                nodes.stream().filter(node -> !wanted.equals(node.build())).forEach(node -> others.add(node.node())));
+        build.ifPresent(controlBuild ->
+                nodes.stream().filter(node -> !controlBuild.equals(node.build())).forEach(node -> others.add(node.node())));
         return others;
     }
 }

@@ -15,7 +15,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param refused the nodes that the cluster refuses to admit
  * @param missing the nodes that are not members although they never left
  * @param unreachableMs when each member became unreachable, by address
- * @param workerEnds the number of process exits within {@link AttentionRule#RESTARTS_WITHIN_MS}, by worker
+ * @param workerExits the number of process exits within {@link AttentionRule#RESTARTS_WITHIN_MS}, by worker
  * @param refusedWorkers the nodes whose workers a run has excluded
  * @param slowWorkers the workers and feeds that slow down their runs
  * @param mirrors the failing mirrors, by job
@@ -29,7 +29,7 @@ record ClusterFacts(
         Map<String, Long> unreachableMs,
         List<NodeFigures> nodes,
         List<WorkerView> workers,
-        Map<String, Integer> workerEnds,
+        Map<String, Integer> workerExits,
         List<RefusedWorkers.Refused> refusedWorkers,
         List<SlowWorkers.Slow> slowWorkers,
         Map<String, FailingMirrors.Failure> mirrors,
@@ -38,10 +38,10 @@ record ClusterFacts(
     /**
      * The job scheduler's latest report.
      *
-     * @param heardMs when it was received, or the board's start time before the first report
+     * @param receivedMs when it was received, or the board's start time before the first report
      * @param accepting whether the scheduler accepts changes
      * @param reason why it does not accept them
      * @param sinceMs when the scheduler entered this state
      */
-    record Scheduler(long heardMs, String node, boolean accepting, Reason reason, long sinceMs) {}
+    record Scheduler(long receivedMs, String node, boolean accepting, Reason reason, long sinceMs) {}
 }

@@ -19,7 +19,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param events the recent events, newest first
  * @param nodes the resource usage of the nodes, sorted by name
  * @param runs the observed history of unfinished jobs, by id
- * @param attentions the alerts, most severe first
+ * @param alerts the alerts, most severe first
  * @param missing the nodes that are not members although they never left, sorted by name
  */
 public record ClusterSnapshot(
@@ -32,7 +32,7 @@ public record ClusterSnapshot(
         List<RunEvent> events,
         List<NodeFigures> nodes,
         Map<String, RunFacts> runs,
-        List<Attention> attentions,
+        List<Attention> alerts,
         List<KnownNode> missing) {
     public ClusterSnapshot {
         members = List.copyOf(members);
@@ -42,13 +42,13 @@ public record ClusterSnapshot(
         events = List.copyOf(events);
         nodes = List.copyOf(nodes);
         runs = Map.copyOf(runs);
-        attentions = List.copyOf(attentions);
+        alerts = List.copyOf(alerts);
         missing = List.copyOf(missing);
     }
 
     /** Returns a copy with a new time and new alerts. */
-    ClusterSnapshot at(long nowMs, List<Attention> attentionsNow) {
+    ClusterSnapshot at(long nowMs, List<Attention> currentAlerts) {
         return new ClusterSnapshot(
-                nowMs, changeId, members, workers, jobs, actors, events, nodes, runs, attentionsNow, missing);
+                nowMs, changeId, members, workers, jobs, actors, events, nodes, runs, currentAlerts, missing);
     }
 }

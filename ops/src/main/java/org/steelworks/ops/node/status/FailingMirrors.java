@@ -13,7 +13,7 @@ final class FailingMirrors {
 
     record Failure(long sinceMs, Reason reason) {}
 
-    void happened(RunEvent event) {
+    void onEvent(RunEvent event) {
         if (event.type().equals("mirror_failed")) {
             byJob.merge(
                     event.job(),
@@ -28,7 +28,7 @@ final class FailingMirrors {
         byJob.remove(job);
     }
 
-    Map<String, Failure> now() {
+    Map<String, Failure> current() {
         return Map.copyOf(byJob);
     }
 }

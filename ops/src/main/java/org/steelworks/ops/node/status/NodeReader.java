@@ -38,7 +38,7 @@ import org.steelworks.ops.platform.version.ProductVersion;
  * <p>Queries disks and runs {@code nvidia-smi}, so spawn it on the blocking dispatcher.
  */
 public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
-    private static final Duration EVERY = Duration.ofSeconds(5);
+    private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(5);
     private static final Path SHARED_MEMORY = Path.of("/dev/shm");
     private static final Path DEVICE = Path.of("/dev/nvidiactl");
     private static final List<String> SMI = List.of(
@@ -57,9 +57,9 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     private final String node;
     private final Path dir;
     private final int controlNodes;
-    private final ProductVersion program;
+    private final ProductVersion version;
     private final Clock clock;
-    private final Consumer<NodeFigures> told;
+    private final Consumer<NodeFigures> listener;
     private final Map<String, Path> runs = new HashMap<>();
     private final Processors processors = Processors.read();
     private MachineText.Ticks ticks;
@@ -69,16 +69,16 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
             String node,
             Path dir,
             int controlNodes,
-            ProductVersion program,
+            ProductVersion version,
             Clock clock,
-            Consumer<NodeFigures> told) {
+            Consumer<NodeFigures> listener) {
         super(context);
         this.node = node;
         this.dir = dir;
         this.controlNodes = controlNodes;
-        this.program = program;
+        this.version = version;
         this.clock = clock;
-        this.told = told;
+        this.listener = listener;
         ActorRef<JobView> jobs = context.messageAdapter(JobView.class, Job::new);
         context.getSystem().receptionist().tell(Receptionist.register(JobScheduler.WATCHERS, jobs));
     }
@@ -88,14 +88,14 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
      *
      * @param dir the node's folder
      * @param controlNodes the expected number of control nodes
-     * @param program the version that the node runs
-     * @param told receives each sample, on the actor's thread
+     * @param version the version that the node runs
+     * @param listener receives each sample, on the actor's thread
      */
     public static Behavior<Command> create(
-            String node, Path dir, int controlNodes, ProductVersion program, Clock clock, Consumer<NodeFigures> told) {
+            String node, Path dir, int controlNodes, ProductVersion version, Clock clock, Consumer<NodeFigures> listener) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Read(), Duration.ZERO, EVERY);
-            return new NodeReader(context, node, dir, controlNodes, program, clock, told);
+            timers.startTimerWithFixedDelay(new Read(), Duration.ZERO, SAMPLE_INTERVAL);
+            return new NodeReader(context, node, dir, controlNodes, version, clock, listener);
         }));
     }
 
@@ -103,7 +103,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Read.class, read -> {
-                    told.accept(read());
+                    listener.accept(read());
                     return this;
                 })
                 .onMessage(Job.class, this::onJob)
@@ -140,8 +140,8 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
                 disks(dir, runs.values()),
                 Files.exists(DEVICE) ? devices() : List.of(),
                 processors,
-                program.product(),
-                program.build(),
+                version.product(),
+                version.build(),
                 0);
     }
 

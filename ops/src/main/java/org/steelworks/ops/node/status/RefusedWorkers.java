@@ -18,7 +18,7 @@ final class RefusedWorkers {
     /** @param sinceMs when the first worker of the node was refused */
     record Refused(String job, String node, Reason reason, long sinceMs) {}
 
-    void happened(RunEvent event) {
+    void onEvent(RunEvent event) {
         if (event.type().equals("chapter")) {
             forgetJob(event.job());
         } else if (event.worker() != null && event.type().equals("joined")) {
@@ -47,7 +47,7 @@ final class RefusedWorkers {
         all.values().removeIf(refused -> refused.node().equals(node));
     }
 
-    List<Refused> now() {
+    List<Refused> current() {
         return new ArrayList<>(all.values());
     }
 }

@@ -35,14 +35,14 @@ public record RunFacts(
         long failingMs,
         Reason failure,
         RunSigns signs) {
-    private static final double WEIGHT = 0.2;
+    private static final double SMOOTHING = 0.2;
     /** Reasons that describe progress rather than a wait. */
-    private static final List<ReasonCode> GETS_ON =
+    private static final List<ReasonCode> PROGRESS_REASONS =
             List.of(ReasonCode.PREPARE_PROGRESS, ReasonCode.EVAL_UP_TO_DATE, ReasonCode.STAGE_PROGRESS);
 
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 
-    static RunFacts begun(long nowMs) {
+    static RunFacts initial(long nowMs) {
         return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, Reason.NONE, RunSigns.NONE);
     }
 
@@ -51,21 +51,21 @@ public record RunFacts(
      *
      * @param before the previous view, or null
      */
-    RunFacts seen(JobView before, JobView job, long nowMs) {
-        boolean goesOn = before != null && before.state() == job.state();
-        boolean sameWait = goesOn && !waits(job).isEmpty() && plain(waits(job)).equals(plain(waits(before)));
-        long wait = waits(job).isEmpty() ? 0 : sameWait ? waitMs : nowMs;
-        boolean begins = checkpointMs == 0 && stepMs == 0 && job.state() != JobState.STOPPING;
-        long saved = begins ? job.step() : checkpointStep;
+    RunFacts withView(JobView before, JobView job, long nowMs) {
+        boolean sameState = before != null && before.state() == job.state();
+        boolean sameWait = sameState && !waitReason(job).isEmpty() && withoutNumbers(waitReason(job)).equals(withoutNumbers(waitReason(before)));
+        long waitingSinceMs = waitReason(job).isEmpty() ? 0 : sameWait ? waitMs : nowMs;
+        boolean starting = checkpointMs == 0 && stepMs == 0 && job.state() != JobState.STOPPING;
+        long savedStep = starting ? job.step() : checkpointStep;
         if (job.state() != JobState.RUNNING) {
             return new RunFacts(
-                    goesOn ? sinceMs : nowMs,
+                    sameState ? sinceMs : nowMs,
                     job.step(),
                     0,
                     stepSeconds,
-                    wait,
+                    waitingSinceMs,
                     checkpointMs,
-                    saved,
+                    savedStep,
                     checkpointEvery,
                     job.state().active() ? failingMs : 0,
                     failure,
@@ -78,26 +78,26 @@ public record RunFacts(
                     step,
                     stepMs,
                     stepSeconds,
-                    wait,
+                    waitingSinceMs,
                     checkpointMs,
-                    saved,
+                    savedStep,
                     checkpointEvery,
                     failingMs,
                     failure,
                     signs);
         }
-        double took = first || job.step() < step ? Double.NaN : (nowMs - stepMs) / 1000.0 / (job.step() - step);
-        double mean = Double.isNaN(took)
+        double latestStepSeconds = first || job.step() < step ? Double.NaN : (nowMs - stepMs) / 1000.0 / (job.step() - step);
+        double mean = Double.isNaN(latestStepSeconds)
                 ? stepSeconds
-                : Double.isNaN(stepSeconds) ? took : stepSeconds + WEIGHT * (took - stepSeconds);
+                : Double.isNaN(stepSeconds) ? latestStepSeconds : stepSeconds + SMOOTHING * (latestStepSeconds - stepSeconds);
         return new RunFacts(
-                goesOn ? sinceMs : nowMs,
+                sameState ? sinceMs : nowMs,
                 job.step(),
                 nowMs,
                 mean,
-                wait,
+                waitingSinceMs,
                 checkpointMs,
-                saved,
+                savedStep,
                 checkpointEvery,
                 failingMs,
                 failure,
@@ -105,15 +105,15 @@ public record RunFacts(
     }
 
     /** Returns the facts updated with an event of the run. */
-    RunFacts happened(RunEvent event) {
+    RunFacts withEvent(RunEvent event) {
         if (event.type().equals("checkpoint")) {
-            long at = event.step() == null ? 0 : event.step();
+            long eventStep = event.step() == null ? 0 : event.step();
             // An unscheduled checkpoint, such as one before a restart, must not shorten the interval. A gap caused by
             // failed checkpoints must not lengthen it.
-            boolean tells = checkpointMs != 0 && failingMs == 0;
-            long every = tells ? Math.max(checkpointEvery, at - checkpointStep) : checkpointEvery;
+            boolean intervalMeasurable = checkpointMs != 0 && failingMs == 0;
+            long interval = intervalMeasurable ? Math.max(checkpointEvery, eventStep - checkpointStep) : checkpointEvery;
             return new RunFacts(
-                    sinceMs, step, stepMs, stepSeconds, waitMs, event.timeMs(), at, every, 0, Reason.NONE, signs);
+                    sinceMs, step, stepMs, stepSeconds, waitMs, event.timeMs(), eventStep, interval, 0, Reason.NONE, signs);
         } else if (event.type().equals("checkpoint_failed")) {
             return new RunFacts(
                     sinceMs,
@@ -139,18 +139,18 @@ public record RunFacts(
                 checkpointEvery,
                 failingMs,
                 failure,
-                signs.happened(event));
+                signs.withEvent(event));
     }
 
     /** Masks the numbers in a reason, so that reasons compare equal if only a step or worker number differs. */
-    private static String plain(Reason reason) {
+    private static String withoutNumbers(Reason reason) {
         return NUMBERS.matcher(reason.english()).replaceAll("0");
     }
 
     /** Returns why a job is waiting, or an empty reason if it is not. */
-    static Reason waits(JobView job) {
-        boolean told = job.state() == JobState.QUEUED || job.state().active();
-        return told && GETS_ON.stream().noneMatch(job.cause()::is) ? job.cause() : Reason.NONE;
+    static Reason waitReason(JobView job) {
+        boolean queuedOrActive = job.state() == JobState.QUEUED || job.state().active();
+        return queuedOrActive && PROGRESS_REASONS.stream().noneMatch(job.cause()::is) ? job.cause() : Reason.NONE;
     }
 
     /** Returns the seconds remaining at the current rate, or null if there is no estimate. */

@@ -12,7 +12,7 @@ import org.steelworks.core.reason.Reason;
 public record RunSigns(long workingMs, long repeatingMs, Reason repeating) {
     static final RunSigns NONE = new RunSigns(0, 0, Reason.NONE);
 
-    RunSigns happened(RunEvent event) {
+    RunSigns withEvent(RunEvent event) {
         return switch (event.type()) {
             case "working" -> new RunSigns(event.timeMs(), repeatingMs, repeating);
             case "repeating" ->

@@ -19,7 +19,7 @@ final class SlowWorkers {
     /**
      * A new generation clears a run's stragglers. Workers that are still slow are detected again within a few steps.
      */
-    void happened(RunEvent event) {
+    void onEvent(RunEvent event) {
         switch (event.type()) {
             case "generation" -> forgetJob(event.job());
             case "slow", "data_slow" ->
@@ -39,7 +39,7 @@ final class SlowWorkers {
         all.values().removeIf(slow -> slow.job().equals(job));
     }
 
-    List<Slow> now() {
+    List<Slow> current() {
         return new ArrayList<>(all.values());
     }
 }

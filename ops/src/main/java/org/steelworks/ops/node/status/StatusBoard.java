@@ -53,13 +53,13 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private static final int MAX_JOBS = 20_000;
     private static final int MAX_SUBSCRIBERS = 2_000;
     private static final int MAX_NODES = 1_000;
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+    private static final Duration TICK_INTERVAL = Duration.ofSeconds(2);
 
     /** The roster is sent again this often, because messages between nodes can be lost. */
-    private static final Duration SHARE_EVERY = Duration.ofSeconds(20);
+    private static final Duration SHARE_INTERVAL = Duration.ofSeconds(20);
 
     /** This many entries of the roster fit into one message. */
-    private static final int SHARED_AT_ONCE = 200;
+    private static final int ROSTER_BATCH_SIZE = 200;
 
     /** Updates and requests. */
     public sealed interface Command {}
@@ -127,7 +127,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private ClusterView members = new ClusterView(List.of());
     private long changeId;
     private ClusterSnapshot snapshot;
-    private List<Attention> attentions = List.of();
+    private List<Attention> alerts = List.of();
 
     private StatusBoard(ActorContext<Command> context, Clock clock, String node, Path dir) {
         super(context);
@@ -156,8 +156,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     /** The board of the control node {@code node}, whose folder is {@code dir}. */
     public static Behavior<Command> create(Clock clock, String node, Path dir) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
-            timers.startTimerWithFixedDelay(new Share(), SHARE_EVERY);
+            timers.startTimerWithFixedDelay(new Look(), TICK_INTERVAL);
+            timers.startTimerWithFixedDelay(new Share(), SHARE_INTERVAL);
             return new StatusBoard(context, clock, node, dir);
         }));
     }
@@ -177,7 +177,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .onMessage(JobChanged.class, this::onJobChanged)
                 .onMessage(RunHappened.class, this::onRunHappened)
                 .onMessage(NodeRead.class, this::onNodeRead)
-                .onMessage(Look.class, this::onLook)
+                .onMessage(Look.class, this::onTick)
                 .onMessage(NodesKnown.class, this::onNodesKnown)
                 .onMessage(Dismiss.class, this::onDismiss)
                 .onMessage(Boards.class, this::onBoards)
@@ -212,9 +212,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 worker, worker.job() == null ? null : jobs.get(worker.job()), !unreachable.contains(worker.node()));
     }
 
-    private void publishWorkers(Predicate<WorkerView> concerned) {
+    private void publishWorkers(Predicate<WorkerView> affected) {
         workers.inOrder().stream()
-                .filter(concerned)
+                .filter(affected)
                 .forEach(worker -> publish(Subject.WORKER, worker.id(), shown(worker)));
     }
 
@@ -226,7 +226,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onDismiss(Dismiss dismiss) {
         boolean dismissed = roster.dismiss(dismiss.node());
-        onLook(new Look());
+        onTick(new Look());
         dismiss.replyTo().tell(dismissed);
         return this;
     }
@@ -255,9 +255,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private Behavior<Command> shareRoster() {
         rosterUnshared = false;
         List<KnownNode> all = roster.all();
-        for (int from = 0; from < all.size(); from += SHARED_AT_ONCE) {
+        for (int from = 0; from < all.size(); from += ROSTER_BATCH_SIZE) {
             NodesKnown part =
-                    new NodesKnown(List.copyOf(all.subList(from, Math.min(all.size(), from + SHARED_AT_ONCE))));
+                    new NodesKnown(List.copyOf(all.subList(from, Math.min(all.size(), from + ROSTER_BATCH_SIZE))));
             boards.stream()
                     .filter(board -> !board.equals(getContext().getSelf()))
                     .forEach(board -> board.tell(part));
@@ -279,7 +279,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onNodeRead(NodeRead read) {
         // Publish no change. Resource samples arrive every few seconds, and do not justify redrawing the pages.
-        nodes.put(read.figures().node(), read.figures().heard(clock.millis()));
+        nodes.put(read.figures().node(), read.figures().receivedAt(clock.millis()));
         snapshot = null;
         return this;
     }
@@ -296,27 +296,27 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return this;
     }
 
-    private Behavior<Command> onLook(Look look) {
+    private Behavior<Command> onTick(Look tick) {
         updateRoster();
         if (rosterUnshared) {
             shareRoster();
         }
-        List<Attention> before = attentions;
-        List<Attention> now = attentions();
-        attentions = now;
-        if (!named(now).equals(named(before))) {
+        List<Attention> before = alerts;
+        List<Attention> now = alerts();
+        alerts = now;
+        if (!alertKeys(now).equals(alertKeys(before))) {
             publish(Subject.ATTENTION, "", now);
         }
         return this;
     }
 
-    private static List<String> named(List<Attention> attentions) {
-        return attentions.stream()
-                .map(one -> one.kind() + one.subject() + one.detail())
+    private static List<String> alertKeys(List<Attention> alerts) {
+        return alerts.stream()
+                .map(alert -> alert.kind() + alert.subject() + alert.detail())
                 .toList();
     }
 
-    private List<Attention> attentions() {
+    private List<Attention> alerts() {
         long now = clock.millis();
         ClusterFacts facts = history.facts(
                 members.members(),
@@ -326,7 +326,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 workers.sorted(Comparator.comparing(WorkerView::id)),
                 jobs.inOrder(),
                 now);
-        return AttentionRule.lasting(attentions, AttentionRule.decide(facts, now));
+        return AttentionRule.withOriginalStartTimes(alerts, AttentionRule.decide(facts, now));
     }
 
     private Behavior<Command> onActorChanged(ActorChanged changed) {
@@ -438,7 +438,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     List.of(),
                     roster.missing());
         }
-        get.replyTo().tell(snapshot.at(clock.millis(), attentions()));
+        get.replyTo().tell(snapshot.at(clock.millis(), alerts()));
         return this;
     }
 

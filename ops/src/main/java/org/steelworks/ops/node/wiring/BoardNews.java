@@ -23,19 +23,19 @@ final class BoardNews {
     private static final int KEPT_STEPS = 10_000;
 
     private final Consumer<StatusBoard.Update> board;
-    private final Consumer<String> cleaned;
+    private final Consumer<String> progressListener;
     private final Meters meters;
     private final Clock clock;
 
     private final Map<String, WorkerView> workers = new ConcurrentHashMap<>();
     private final Map<String, SlotStatus> slots = new ConcurrentHashMap<>();
     /** When each run's recent steps were decided. A checkpoint's duration is measured from its step. */
-    private final Map<String, NavigableMap<Long, Long>> steps = new ConcurrentHashMap<>();
+    private final Map<String, NavigableMap<Long, Long>> stepTimes = new ConcurrentHashMap<>();
 
-    /** @param cleaned receives a job's id on each {@link RunNews.Told} report, such as preprocessing progress */
-    BoardNews(Consumer<StatusBoard.Update> board, Consumer<String> cleaned, Meters meters, Clock clock) {
+    /** @param progressListener receives a job's id on each {@link RunNews.Told} report, such as preprocessing progress */
+    BoardNews(Consumer<StatusBoard.Update> board, Consumer<String> progressListener, Meters meters, Clock clock) {
         this.board = board;
-        this.cleaned = cleaned;
+        this.progressListener = progressListener;
         this.meters = meters;
         this.clock = clock;
     }
@@ -44,8 +44,8 @@ final class BoardNews {
     void run(RunNews news) {
         if (news instanceof RunNews.Noticed noticed) {
             notice(noticed);
-        } else if (news instanceof RunNews.Told told) {
-            told(told);
+        } else if (news instanceof RunNews.Told report) {
+            onJobReport(report);
 
         } else if (news instanceof RunNews.Stepped stepped) {
             decided(stepped.run().value(), stepped.progress().step());
@@ -59,9 +59,9 @@ final class BoardNews {
             meters.recovery(notice.recoverySeconds());
         }
         if (notice.type() == RunNotice.Type.CHECKPOINT) {
-            saved(noticed.run().value(), notice.step());
+            recordCheckpoint(noticed.run().value(), notice.step());
         } else if (notice.type() == RunNotice.Type.ENDED || notice.type() == RunNotice.Type.FAILED) {
-            steps.remove(noticed.run().value());
+            stepTimes.remove(noticed.run().value());
         }
         board.accept(new StatusBoard.RunHappened(new RunEvent(
                 noticed.time().toEpochMilli(),
@@ -75,32 +75,32 @@ final class BoardNews {
     }
 
     private void decided(String run, long step) {
-        NavigableMap<Long, Long> last = steps.computeIfAbsent(run, key -> new ConcurrentSkipListMap<>());
-        last.put(step, clock.millis());
-        if (last.size() > KEPT_STEPS) {
-            last.pollFirstEntry();
+        NavigableMap<Long, Long> times = stepTimes.computeIfAbsent(run, key -> new ConcurrentSkipListMap<>());
+        times.put(step, clock.millis());
+        if (times.size() > KEPT_STEPS) {
+            times.pollFirstEntry();
         }
     }
 
-    private void saved(String run, long step) {
-        Map.Entry<Long, Long> decided =
-                steps.getOrDefault(run, Collections.emptyNavigableMap()).ceilingEntry(step);
-        if (decided != null) {
-            meters.checkpoint(Math.max(0, clock.millis() - decided.getValue()) / 1000.0);
+    private void recordCheckpoint(String run, long step) {
+        Map.Entry<Long, Long> stepTime =
+                stepTimes.getOrDefault(run, Collections.emptyNavigableMap()).ceilingEntry(step);
+        if (stepTime != null) {
+            meters.checkpoint(Math.max(0, clock.millis() - stepTime.getValue()) / 1000.0);
         }
     }
 
-    private void told(RunNews.Told told) {
-        cleaned.accept(told.run().value());
-        if (!told.type().equals(RunNews.Told.PROGRESS)) {
+    private void onJobReport(RunNews.Told report) {
+        progressListener.accept(report.run().value());
+        if (!report.type().equals(RunNews.Told.PROGRESS)) {
             board.accept(new StatusBoard.RunHappened(new RunEvent(
-                    told.time().toEpochMilli(),
-                    told.run().value(),
-                    told.type(),
+                    report.time().toEpochMilli(),
+                    report.run().value(),
+                    report.type(),
                     null,
-                    told.node().isEmpty() ? null : told.node(),
+                    report.node().isEmpty() ? null : report.node(),
                     null,
-                    told.cause(),
+                    report.cause(),
                     null)));
         }
     }
@@ -108,9 +108,9 @@ final class BoardNews {
     /** Handles a status report from one of this node's slots. */
     void slot(SlotStatus status) {
         String id = status.worker().toString();
-        SlotStatus last = slots.put(id, status);
-        boolean same = last != null && last.incarnation() == status.incarnation();
-        meters.staleFrames(Math.max(0, status.staleFrames() - (same ? last.staleFrames() : 0)));
+        SlotStatus previous = slots.put(id, status);
+        boolean sameProcess = previous != null && previous.incarnation() == status.incarnation();
+        meters.staleFrames(Math.max(0, status.staleFrames() - (sameProcess ? previous.staleFrames() : 0)));
         meters.nativeArrays(id, status.nativeArrays());
         WorkerView before = workers.get(id);
         WorkerView.State state = state(status);

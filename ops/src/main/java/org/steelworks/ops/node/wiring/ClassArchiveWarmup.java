@@ -58,11 +58,11 @@ public final class ClassArchiveWarmup {
 
     /** Sends a worker's first message from one actor system to another. */
     private static void useControlLink() {
-        CompletableFuture<Void> heard = new CompletableFuture<>();
+        CompletableFuture<Void> received = new CompletableFuture<>();
         Config config = WorkerMain.config();
         ActorSystem<WorkerProtocol.FromWorker> node = ActorSystem.create(
                 Behaviors.receiveMessage(message -> {
-                    heard.complete(null);
+                    received.complete(null);
                     return Behaviors.same();
                 }),
                 "node",
@@ -71,7 +71,7 @@ public final class ClassArchiveWarmup {
         ActorRefResolver.get(worker)
                 .resolveActorRef(ActorRefResolver.get(node).toSerializationFormat(node))
                 .tell(new WorkerProtocol.Up(worker, 0));
-        heard.orTimeout(LINK_SECONDS, TimeUnit.SECONDS).join();
+        received.orTimeout(LINK_SECONDS, TimeUnit.SECONDS).join();
     }
 
     private static void loadWorkerClasses() throws IOException, ClassNotFoundException {

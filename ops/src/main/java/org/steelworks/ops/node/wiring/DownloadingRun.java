@@ -91,7 +91,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onAsked)
+                .onMessage(Asked.class, this::onCommand)
                 .onMessage(Progress.class, this::onProgress)
                 .onMessage(Downloaded.class, this::onDownloaded)
                 .onSignal(Terminated.class, this::onRunGone)
@@ -102,8 +102,8 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
                 .build();
     }
 
-    private Behavior<Message> onAsked(Asked asked) {
-        RunCommand command = asked.command();
+    private Behavior<Message> onCommand(Asked wrapped) {
+        RunCommand command = wrapped.command();
         if (run != null) {
             run.tell(command);
         } else if (command instanceof RunCommand.Scale workers) {

@@ -11,27 +11,27 @@ import sun.misc.SignalHandler;
  * immediately. {@link #close} restores the previous handlers.
  */
 public final class EndSignals implements AutoCloseable {
-    private static final int SIGNALS_FROM = 128;
+    private static final int SIGNAL_EXIT_BASE = 128;
     private static final int INTERRUPTED = 130;
 
     private record Before(Signal signal, SignalHandler handler) {}
 
     private final CompletableFuture<Signal> first = new CompletableFuture<>();
-    private final List<Before> before = new ArrayList<>();
+    private final List<Before> previousHandlers = new ArrayList<>();
 
     private EndSignals() {}
 
     /** Installs the signal handlers. */
-    public static EndSignals take() {
+    public static EndSignals install() {
         EndSignals signals = new EndSignals();
         for (String name : List.of("INT", "TERM")) {
             Signal signal = new Signal(name);
-            signals.before.add(new Before(signal, Signal.handle(signal, signals::came)));
+            signals.previousHandlers.add(new Before(signal, Signal.handle(signal, signals::onSignal)));
         }
         return signals;
     }
 
-    private void came(Signal signal) {
+    private void onSignal(Signal signal) {
         if (!first.complete(signal)) {
             Runtime.getRuntime().halt(INTERRUPTED);
         }
@@ -42,11 +42,11 @@ public final class EndSignals implements AutoCloseable {
      * gives 0.
      */
     public static CompletableFuture<Integer> first() {
-        return take().first.thenApply(signal -> signal.getName().equals("TERM") ? 0 : exitCode(signal));
+        return install().first.thenApply(signal -> signal.getName().equals("TERM") ? 0 : exitCode(signal));
     }
 
     private static int exitCode(Signal signal) {
-        return SIGNALS_FROM + signal.getNumber();
+        return SIGNAL_EXIT_BASE + signal.getNumber();
     }
 
     /**
@@ -62,7 +62,7 @@ public final class EndSignals implements AutoCloseable {
 
     @Override
     public void close() {
-        before.forEach(each -> Signal.handle(each.signal, each.handler));
+        previousHandlers.forEach(previous -> Signal.handle(previous.signal, previous.handler));
     }
 
     /** Thrown when a signal interrupts unfinished work. */

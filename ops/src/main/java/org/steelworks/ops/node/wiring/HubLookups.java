@@ -37,7 +37,7 @@ import org.steelworks.ops.run.files.RunRecipes;
  */
 final class HubLookups extends BehaviorInterceptor<Command, Command> {
     /** Less than the time for which the HTTP API waits for the scheduler. A slower lookup continues in the background. */
-    static final Duration ANSWER_WITHIN = Duration.ofSeconds(7);
+    static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(7);
 
     /** At most 16 lookups run concurrently. Further ones are dropped, and time out. */
     private static final Executor THREADS = new ThreadPoolExecutor(
@@ -61,20 +61,20 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
     }
 
     /** Wraps the scheduler with hub lookups, which delay a submission by at most {@code limit}. */
-    static Behavior<Command> before(Behavior<Command> scheduler, HubSettings settings, Duration limit) {
+    static Behavior<Command> wrap(Behavior<Command> scheduler, HubSettings settings, Duration limit) {
         return Behaviors.intercept(() -> new HubLookups(settings, limit), scheduler);
     }
 
     /** Looks up the models, and returns whether their configurations reached the cache in time. Blocks. */
     static boolean cached(List<HubUse> uses, HubSettings settings) {
-        return within(ANSWER_WITHIN, () -> refusal(new Hub(settings, HubProgress.NONE), uses)
+        return withTimeout(LOOKUP_TIMEOUT, () -> refusal(new Hub(settings, HubProgress.NONE), uses)
                         .isEmpty())
                 .join()
                 .orElse(false);
     }
 
     /** Runs a hub request in the background. The result is empty if the time limit expires. */
-    private static <T> CompletableFuture<Optional<T>> within(Duration limit, Supplier<T> work) {
+    private static <T> CompletableFuture<Optional<T>> withTimeout(Duration limit, Supplier<T> work) {
         return CompletableFuture.supplyAsync(() -> Optional.of(work.get()), THREADS)
                 .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -94,10 +94,10 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
     }
 
     private void lookUp(Submit submit, List<HubUse> uses, ActorRef<Command> self) {
-        HubSettings asking = JobOwner.confines(submit.owner()) ? settings.anonymous() : settings;
-        var unused = within(limit, () -> refusal(new Hub(asking, HubProgress.NONE), uses))
+        HubSettings hubSettings = JobOwner.confines(submit.owner()) ? settings.anonymous() : settings;
+        var unused = withTimeout(limit, () -> refusal(new Hub(hubSettings, HubProgress.NONE), uses))
                 .thenApply(answer -> answer.orElseGet(
-                        () -> refusal(Hub.cacheOnly(settings), uses).map(notCached -> slow())))
+                        () -> refusal(Hub.cacheOnly(settings), uses).map(notCached -> timeoutRefusal())))
                 .exceptionally(bug -> Optional.of(new JobAnswer.Refused(
                         JobAnswer.Cause.UNAVAILABLE, "the lookup on the hub failed: " + bug, "Submit it again")))
                 .thenAccept(refusal -> refusal.ifPresentOrElse(submit.replyTo()::tell, () -> {
@@ -123,7 +123,7 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
         return Optional.empty();
     }
 
-    private JobAnswer.Refused slow() {
+    private JobAnswer.Refused timeoutRefusal() {
         return new JobAnswer.Refused(
                 JobAnswer.Cause.UNAVAILABLE,
                 "the hub has not described the recipe's models within " + limit.toSeconds()

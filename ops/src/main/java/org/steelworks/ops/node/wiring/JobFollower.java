@@ -103,23 +103,23 @@ public final class JobFollower {
         }
 
         /** Reads the last lines that were complete when this tail was created. */
-        void earlier(Consumer<JsonNode> use) {
+        void earlier(Consumer<JsonNode> consumer) {
             offset = Math.max(0, lengthBefore - EARLIER_BYTES);
             withinLine = offset > 0;
-            lines(use, lengthBefore);
+            lines(consumer, lengthBefore);
         }
 
-        void lines(Consumer<JsonNode> use) {
-            lines(use, Long.MAX_VALUE);
+        void lines(Consumer<JsonNode> consumer) {
+            lines(consumer, Long.MAX_VALUE);
         }
 
-        private void lines(Consumer<JsonNode> use, long end) {
+        private void lines(Consumer<JsonNode> consumer, long end) {
             if (!Files.exists(file)) {
                 return;
             }
             try {
                 for (String line : read(end)) {
-                    use.accept(JSON.readTree(line));
+                    consumer.accept(JSON.readTree(line));
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(file + " cannot be read", e);
@@ -128,8 +128,8 @@ public final class JobFollower {
 
         private List<String> read(long end) throws IOException {
             try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-                long left = Math.min(end, in.length()) - offset;
-                byte[] bytes = new byte[(int) Math.min(1 << 20, Math.max(0, left))];
+                long remaining = Math.min(end, in.length()) - offset;
+                byte[] bytes = new byte[(int) Math.min(1 << 20, Math.max(0, remaining))];
                 in.seek(offset);
                 in.readFully(bytes);
                 List<String> lines = new ArrayList<>();

@@ -44,7 +44,7 @@ public final class JoinedNode implements AutoCloseable {
     private static final int OTHER_BLOCKING_THREADS = 16;
 
     private static final long DRAIN_POLL_MS = 100;
-    private static final long DRAIN_ANSWER_S = 30;
+    private static final long DRAIN_REPLY_TIMEOUT_S = 30;
 
     private final Node node;
     private final NodeFeed feed;
@@ -62,16 +62,16 @@ public final class JoinedNode implements AutoCloseable {
      * @throws NodeFailure if its folder, port or shared memory is unavailable
      */
     public static JoinedNode start(NodeFile file) {
-        Config all = withBlockingThreads(file.config());
-        NodeSettings settings = NodeSettings.from(all);
+        Config config = withBlockingThreads(file.config());
+        NodeSettings settings = NodeSettings.from(config);
         NodeFeed feed = null;
         try {
-            feed = NodeFeed.start(all, settings, slots(all, settings));
+            feed = NodeFeed.start(config, settings, slots(config, settings));
             NodeFeed started = feed;
             WorkerStreams streams = new WorkerStreams();
             KeptWorkers kept = new KeptWorkers();
             return new JoinedNode(
-                    Node.start(settings, incarnation -> guardian(all, settings, started, streams, kept, incarnation)),
+                    Node.start(settings, incarnation -> guardian(config, settings, started, streams, kept, incarnation)),
                     feed,
                     kept);
         } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
@@ -97,9 +97,9 @@ public final class JoinedNode implements AutoCloseable {
             Clock clock = Clock.systemUTC();
             ActorHealth health = new ActorHealth(settings.name(), clock);
             context.spawn(ActorHealthReporter.create(health), "actor-health");
-            ActorRef<BoardPost.Command> post = context.spawn(BoardPost.create(), "board-post");
+            ActorRef<BoardPost.Command> broadcaster = context.spawn(BoardPost.create(), "board-post");
             context.spawn(
-                    NodeGuardian.reader(config, settings, clock, post), "node-reader", DispatcherSelector.blocking());
+                    NodeGuardian.reader(config, settings, clock, broadcaster), "node-reader", DispatcherSelector.blocking());
             if (settings.roles().contains("data")) {
                 context.spawn(unitHost(config, health, null), "unit-host");
                 context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props());
@@ -112,7 +112,7 @@ public final class JoinedNode implements AutoCloseable {
                 Behavior<WorkerSupervisor.Command> workers = health.watched(
                         WorkerSupervisor.Command.class,
                         "worker supervisor",
-                        supervisor(config, settings, feed, streams, kept, clock, post, incarnation));
+                        supervisor(config, settings, feed, streams, kept, clock, broadcaster, incarnation));
                 Props props = DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX);
                 if (refusal(settings).isEmpty()) {
                     context.spawn(workers, "workers", props);
@@ -132,9 +132,9 @@ public final class JoinedNode implements AutoCloseable {
             WorkerStreams streams,
             KeptWorkers kept,
             Clock clock,
-            ActorRef<BoardPost.Command> post,
+            ActorRef<BoardPost.Command> broadcaster,
             int incarnation) {
-        BoardNews news = new BoardNews(update -> post.tell(new BoardPost.Tell(update)), job -> {}, new Meters(), clock);
+        BoardNews reporter = new BoardNews(update -> broadcaster.tell(new BoardPost.Tell(update)), job -> {}, new Meters(), clock);
         WorkerSettings workers = NodeWorkers.settings(
                 config,
                 settings,
@@ -142,7 +142,7 @@ public final class JoinedNode implements AutoCloseable {
                 slots(config, settings),
                 config.getInt("steel.worker.threads"),
                 incarnation);
-        return WorkerSupervisor.create(workers, streams, kept, clock, news::slot);
+        return WorkerSupervisor.create(workers, streams, kept, clock, reporter::slot);
     }
 
     private static String refusal(NodeSettings settings) {
@@ -154,14 +154,14 @@ public final class JoinedNode implements AutoCloseable {
      * run in the node's process.
      */
     static Behavior<Void> unitHost(Config config, ActorHealth health, UnitProcesses processes) {
-        return UnitHost.kept(
+        return UnitHost.supervised(
                 health.watched(UnitHost.Command.class, "unit host", UnitHost.create(threads(config), processes)),
                 ActorHealth.props());
     }
 
     private static int threads(Config config) {
-        int wanted = config.getInt("steel.data.threads");
-        return wanted == 0 ? Runtime.getRuntime().availableProcessors() : wanted;
+        int configured = config.getInt("steel.data.threads");
+        return configured == 0 ? Runtime.getRuntime().availableProcessors() : configured;
     }
 
     /** Enlarges the blocking I/O dispatcher, because the stream of each active unit occupies a thread. */
@@ -201,7 +201,7 @@ public final class JoinedNode implements AutoCloseable {
             try {
                 if (WorkerControl.leave(node.system(), node.settings().name())
                         .toCompletableFuture()
-                        .get(DRAIN_ANSWER_S, TimeUnit.SECONDS)
+                        .get(DRAIN_REPLY_TIMEOUT_S, TimeUnit.SECONDS)
                         .done()) {
                     return true;
                 }

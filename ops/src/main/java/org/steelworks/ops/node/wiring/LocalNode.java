@@ -48,8 +48,8 @@ import org.steelworks.ops.platform.child.TaskSettings;
  */
 public final class LocalNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalNode.class);
-    private static final Duration START = Duration.ofSeconds(60);
-    private static final Duration ASK = Duration.ofSeconds(20);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(20);
     /**
      * The startup options.
      *
@@ -121,22 +121,22 @@ public final class LocalNode implements AutoCloseable {
         try {
             return start(options, config, settings, opened);
         } catch (IOException e) {
-            throw closed(
+            throw closeAfterFailure(
                     opened,
                     new NodeFailure("the node's folder " + settings.dir() + " cannot be used: " + e.getMessage(), e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw closed(opened, new NodeFailure("interrupted while the node started", e));
+            throw closeAfterFailure(opened, new NodeFailure("interrupted while the node started", e));
         } catch (ExecutionException e) {
-            throw closed(opened, new NodeFailure(e.getCause().getMessage(), e.getCause()));
+            throw closeAfterFailure(opened, new NodeFailure(e.getCause().getMessage(), e.getCause()));
         } catch (TimeoutException e) {
-            throw closed(
+            throw closeAfterFailure(
                     opened,
                     new NodeFailure(
-                            "the node did not start within " + START.toSeconds() + " s: is this machine very busy?",
+                            "the node did not start within " + START_TIMEOUT.toSeconds() + " s: is this machine very busy?",
                             e));
         } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
-            throw closed(opened, new NodeFailure(e.getMessage(), e));
+            throw closeAfterFailure(opened, new NodeFailure(e.getMessage(), e));
         }
     }
 
@@ -166,14 +166,14 @@ public final class LocalNode implements AutoCloseable {
         opened.push(node);
         // a node that the cluster refuses ends without being closed
         var unused = node.closed().thenRun(kept::close);
-        ready.get(START.toMillis(), TimeUnit.MILLISECONDS);
+        ready.get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         return new LocalNode(feed, node, kept, tokens, slots, started);
     }
 
-    private static NodeFailure closed(Deque<AutoCloseable> opened, NodeFailure failure) {
-        for (AutoCloseable each : opened) {
+    private static NodeFailure closeAfterFailure(Deque<AutoCloseable> opened, NodeFailure failure) {
+        for (AutoCloseable resource : opened) {
             try {
-                each.close();
+                resource.close();
             } catch (Exception e) {
                 failure.addSuppressed(e);
             }
@@ -205,7 +205,7 @@ public final class LocalNode implements AutoCloseable {
     }
 
     /** The URL of the API and dashboard for other machines, or empty if there is no separate server for them. */
-    public Optional<String> outsideUrl() {
+    public Optional<String> externalUrl() {
         return started.get().http().stream().skip(1).findFirst().map(HttpServer::url);
     }
 
@@ -220,13 +220,13 @@ public final class LocalNode implements AutoCloseable {
 
     /** Asks the job scheduler. */
     public JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
-        return ask(command, ASK);
+        return ask(command, ASK_TIMEOUT);
     }
 
     /** Asks the job scheduler, with a custom timeout. */
-    JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration within) {
+    JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration timeout) {
         return join(AskPattern.<JobScheduler.Command, JobAnswer>ask(
-                started.get().scheduler(), command::apply, within, node.system().scheduler()));
+                started.get().scheduler(), command::apply, timeout, node.system().scheduler()));
     }
 
     /** Returns the failure if all of this node's slots are given up, and otherwise an empty string. */
@@ -239,7 +239,7 @@ public final class LocalNode implements AutoCloseable {
         return join(AskPattern.<WorkerSupervisor.Command, Boolean>ask(
                 started.get().workers(),
                 replyTo -> new WorkerSupervisor.KillWorker(slot, replyTo),
-                ASK,
+                ASK_TIMEOUT,
                 node.system().scheduler()));
     }
 

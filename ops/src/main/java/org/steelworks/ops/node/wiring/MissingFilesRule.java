@@ -10,20 +10,20 @@ import org.steelworks.ops.node.http.RecipeCheck;
  * data node, under the same path or as a copy. Any file may be on another control node.
  *
  * @param node the name of the node that received the submission
- * @param others whether other nodes belong to the cluster, or may join it
- * @param otherControl whether there are other control nodes
+ * @param hasOtherNodes whether other nodes belong to the cluster, or may join it
+ * @param hasOtherControlNodes whether there are other control nodes
  */
-record MissingFilesRule(String node, boolean others, boolean otherControl) {
-    RecipeCheck.Found decide(List<RecipeFiles.Missing> all) {
+record MissingFilesRule(String node, boolean hasOtherNodes, boolean hasOtherControlNodes) {
+    RecipeCheck.Found decide(List<RecipeFiles.Missing> missingFiles) {
         List<String> missing = new ArrayList<>();
         List<String> unchecked = new ArrayList<>();
-        for (RecipeFiles.Missing each : all) {
-            RecipeProblem problem = each.problem();
-            String what = problem.key() + ": " + problem.what();
-            if (otherControl || (others && each.ofData())) {
-                unchecked.add(what + " on " + node + "; another node must have it");
+        for (RecipeFiles.Missing file : missingFiles) {
+            RecipeProblem problem = file.problem();
+            String description = problem.key() + ": " + problem.what();
+            if (hasOtherControlNodes || (hasOtherNodes && file.readByDataNodes())) {
+                unchecked.add(description + " on " + node + "; another node must have it");
             } else {
-                missing.add(problem.place() + ": " + what + ". " + problem.hint());
+                missing.add(problem.place() + ": " + description + ". " + problem.hint());
             }
         }
         return new RecipeCheck.Found(missing, unchecked);

@@ -43,11 +43,11 @@ final class NodeApi {
 
     static List<HttpSettings> servers(Config config) {
         List<HttpSettings> servers = new ArrayList<>(List.of(HttpSettings.from(config)));
-        HttpSettings.outside(config).ifPresent(servers::add);
+        HttpSettings.external(config).ifPresent(servers::add);
         return servers;
     }
 
-    static NodeFailure unbound(HttpSettings http, Throwable failure) {
+    static NodeFailure bindFailure(HttpSettings http, Throwable failure) {
         return new NodeFailure(
                 "port " + http.port() + " of " + http.bind() + " cannot be bound (" + failure.getMessage()
                         + "; is another node running?): choose another with --port or steel.http.port",
@@ -79,7 +79,7 @@ final class NodeApi {
         } catch (IllegalArgumentException | ConfigException e) {
             return CompletableFuture.failedFuture(new NodeFailure(e.getMessage(), e));
         }
-        tokens.shareIn(settings.jobs().database(), settings.name(), system);
+        tokens.startSyncing(settings.jobs().database(), settings.name(), system);
         Uploads uploads = new Uploads(
                 store,
                 new UploadUsers(system, scheduler),
@@ -134,7 +134,7 @@ final class NodeApi {
                 audit);
         return HttpServer.bind(system, http, router::handle).handle((server, failure) -> {
             if (failure != null) {
-                throw unbound(http, Futures.cause(failure));
+                throw bindFailure(http, Futures.cause(failure));
             }
             return server;
         });

@@ -91,8 +91,8 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
         return udp(settings, 1 + slot);
     }
 
-    private static String udp(NodeSettings settings, int place) {
-        int port = settings.dataPort() == 0 ? 0 : settings.dataPort() + place;
+    private static String udp(NodeSettings settings, int portOffset) {
+        int port = settings.dataPort() == 0 ? 0 : settings.dataPort() + portOffset;
         return joinable(settings) ? settings.host() + ":" + port : "";
     }
 

@@ -29,15 +29,15 @@ import org.steelworks.ops.admin.join.LocalSettings;
  */
 public final class NodeFile {
     private static final String DIR = "steel.node.dir";
-    private static final List<String> NEEDED = List.of("steel.node.name", DIR, "steel.node.roles");
+    private static final List<String> REQUIRED_KEYS = List.of("steel.node.name", DIR, "steel.node.roles");
 
-    private final Config own;
+    private final Config overrides;
     private final Config all;
     private final NodeSettings settings;
 
-    private NodeFile(Config own, Config all, NodeSettings settings) {
-        this.own = own;
-        this.all = all;
+    private NodeFile(Config overrides, Config merged, NodeSettings settings) {
+        this.overrides = overrides;
+        this.all = merged;
         this.settings = settings;
     }
 
@@ -52,24 +52,24 @@ public final class NodeFile {
             Config written = parse(file);
             refuseRepeated(written, local.values());
             Config given = written.withFallback(local.values());
-            for (String key : NEEDED) {
+            for (String key : REQUIRED_KEYS) {
                 if (!given.hasPath(key)) {
                     throw new IllegalArgumentException(
                             file + ": the key " + key + " is missing; every node of a cluster sets its own");
                 }
             }
-            Config own = given.withValue(
+            Config overrides = given.withValue(
                             DIR,
                             ConfigValueFactory.fromAnyRef(file.toAbsolutePath()
                                     .resolveSibling(given.getString(DIR))
                                     .normalize()
                                     .toString()))
                     .resolve();
-            Config all = own.withFallback(ConfigFactory.load());
-            all.checkValid(reference, "steel");
-            NodeSettings settings = NodeSettings.from(all);
-            refuseUnsupported(file, own, all, settings);
-            return new NodeFile(own, all, settings);
+            Config merged = overrides.withFallback(ConfigFactory.load());
+            merged.checkValid(reference, "steel");
+            NodeSettings settings = NodeSettings.from(merged);
+            refuseUnsupported(file, overrides, merged, settings);
+            return new NodeFile(overrides, merged, settings);
         } catch (ConfigException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
@@ -104,14 +104,14 @@ public final class NodeFile {
     private static void refuseRepeated(Config written, Config local) {
         for (Map.Entry<String, ConfigValue> entry : local.entrySet()) {
             if (written.hasPath(entry.getKey())) {
-                throw new IllegalArgumentException(place(entry.getValue()) + ": " + entry.getKey()
+                throw new IllegalArgumentException(location(entry.getValue()) + ": " + entry.getKey()
                         + " comes from the join file or from --workers, --dir or --https: remove it here");
             }
         }
     }
 
     /** File and line of a value. */
-    private static String place(ConfigValue value) {
+    private static String location(ConfigValue value) {
         return value.origin().withLineNumber(-1).description() + " line "
                 + value.origin().lineNumber();
     }
@@ -122,9 +122,9 @@ public final class NodeFile {
         return known;
     }
 
-    private static void refuseUnknown(Path file, ConfigObject object, String above, Set<String> known) {
+    private static void refuseUnknown(Path file, ConfigObject object, String prefix, Set<String> known) {
         for (Map.Entry<String, ConfigValue> entry : object.entrySet()) {
-            String key = above + ConfigUtil.quoteString(entry.getKey()).replaceAll("^\"([A-Za-z0-9-]+)\"$", "$1");
+            String key = prefix + ConfigUtil.quoteString(entry.getKey()).replaceAll("^\"([A-Za-z0-9-]+)\"$", "$1");
             boolean section = known.stream().anyMatch(name -> name.startsWith(key + "."));
             if (section && entry.getValue() instanceof ConfigObject inner) {
                 refuseUnknown(file, inner, key + ".", known);
@@ -139,43 +139,43 @@ public final class NodeFile {
         }
     }
 
-    private static void refuseUnsupported(Path file, Config own, Config all, NodeSettings settings) {
+    private static void refuseUnsupported(Path file, Config overrides, Config merged, NodeSettings settings) {
         boolean control = settings.roles().contains("control");
         if (!control && settings.seedNodes().isEmpty()) {
             throw unsupported(
                     file,
-                    own,
+                    overrides,
                     "steel.node.roles",
                     "a node without the role control must join a control node: name one in"
                             + " steel.cluster.seed-nodes");
         }
         String unusable = HostRule.refusal(settings.host());
         if (!unusable.isEmpty()) {
-            throw unsupported(file, own, "steel.node.host", unusable);
+            throw unsupported(file, overrides, "steel.node.host", unusable);
         }
         try {
-            unusable = BindAddress.refusal(all.getString(NodeSettings.BIND));
+            unusable = BindAddress.refusal(merged.getString(NodeSettings.BIND));
         } catch (SocketException e) {
             unusable = "this machine's addresses cannot be listed (" + e.getMessage() + ")";
         }
         if (!unusable.isEmpty()) {
-            throw unsupported(file, own, NodeSettings.BIND, unusable);
+            throw unsupported(file, overrides, NodeSettings.BIND, unusable);
         }
-        NodeFeed.copies(all);
-        if (all.getInt("steel.data.threads") < 0 || all.getInt("steel.data.threads") > 1024) {
-            throw unsupported(file, own, "steel.data.threads", "it must be from 0 to 1024");
+        NodeFeed.copies(merged);
+        if (merged.getInt("steel.data.threads") < 0 || merged.getInt("steel.data.threads") > 1024) {
+            throw unsupported(file, overrides, "steel.data.threads", "it must be from 0 to 1024");
         }
-        if (all.getInt("steel.worker.slots") < 0 || all.getInt("steel.worker.slots") > 1022) {
-            throw unsupported(file, own, "steel.worker.slots", "it must be from 0 to 1022");
+        if (merged.getInt("steel.worker.slots") < 0 || merged.getInt("steel.worker.slots") > 1022) {
+            throw unsupported(file, overrides, "steel.worker.slots", "it must be from 0 to 1022");
         }
-        if (all.getInt("steel.worker.threads") < 1 || all.getInt("steel.worker.threads") > 1024) {
-            throw unsupported(file, own, "steel.worker.threads", "it must be from 1 to 1024");
+        if (merged.getInt("steel.worker.threads") < 1 || merged.getInt("steel.worker.threads") > 1024) {
+            throw unsupported(file, overrides, "steel.worker.threads", "it must be from 1 to 1024");
         }
     }
 
-    private static IllegalArgumentException unsupported(Path file, Config own, String key, String why) {
-        String place = own.hasPath(key) ? place(own.getValue(key)) : file.toString();
-        return new IllegalArgumentException(place + ": " + key + ": " + why);
+    private static IllegalArgumentException unsupported(Path file, Config overrides, String key, String reason) {
+        String location = overrides.hasPath(key) ? location(overrides.getValue(key)) : file.toString();
+        return new IllegalArgumentException(location + ": " + key + ": " + reason);
     }
 
     public String name() {
@@ -200,7 +200,7 @@ public final class NodeFile {
     /** The startup options for a control node. */
     public LocalNode.Options options() {
         Map<String, Object> values = new HashMap<>();
-        own.entrySet()
+        overrides.entrySet()
                 .forEach(entry -> values.put(entry.getKey(), entry.getValue().unwrapped()));
         return new LocalNode.Options(
                 settings.dir(),
@@ -211,12 +211,12 @@ public final class NodeFile {
     }
 
     /** Formats the control nodes that this node joins, for a message. */
-    public String joins() {
+    public String seedNodesText() {
         return String.join(" or ", settings.seedNodes());
     }
 
     /** Formats the node's name, roles and address, for a message. */
-    public String described() {
+    public String description() {
         return settings.name() + " " + new TreeSet<>(settings.roles()) + " at " + settings.host()
                 + (settings.port() == 0 ? ", a free port" : ":" + settings.port())
                 + (all.getString(NodeSettings.BIND).isEmpty() ? "" : ", listens at " + all.getString(NodeSettings.BIND))

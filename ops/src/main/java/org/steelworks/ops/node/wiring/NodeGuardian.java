@@ -104,17 +104,17 @@ record NodeGuardian(
                         StatusBoard.create(clock, settings.name(), settings.dir())),
                 "status-board",
                 ActorHealth.props());
-        ActorRef<BoardPost.Command> post = context.spawn(BoardPost.create(), "board-post");
+        ActorRef<BoardPost.Command> broadcaster = context.spawn(BoardPost.create(), "board-post");
         meters.peers(new PeerDoubt(system));
-        RemoteTraffic.ID.get(system).into(meters);
+        RemoteTraffic.ID.get(system).recordTo(meters);
         ActorRef<JobMeters.Command> jobMeters =
                 context.spawn(JobMeters.create(meters, clock), "job-meters", DispatcherSelector.blocking());
-        BoardNews news = new BoardNews(
-                update -> post.tell(new BoardPost.Tell(update)),
+        BoardNews reporter = new BoardNews(
+                update -> broadcaster.tell(new BoardPost.Tell(update)),
                 job -> jobMeters.tell(new JobMeters.Cleaned(job)),
                 meters,
                 clock);
-        context.spawn(reader(config, settings, clock, post), "node-reader", DispatcherSelector.blocking());
+        context.spawn(reader(config, settings, clock, broadcaster), "node-reader", DispatcherSelector.blocking());
         context.spawn(
                 MembershipWatcher.create(context.spawn(
                         Behaviors.<ClusterView>receiveMessage(view -> {
@@ -129,7 +129,7 @@ record NodeGuardian(
                         "worker supervisor",
                         WorkerSupervisor.create(workers(incarnation), streams, kept, clock, status -> {
                             slots.changed(status);
-                            news.slot(status);
+                            reporter.slot(status);
                         })),
                 "workers",
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
@@ -137,16 +137,16 @@ record NodeGuardian(
                 context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props()),
                 settings.name(),
                 NodeFeed.joinable(settings));
-        StandbyBook book = new StandbyBook(settings.jobs().dir(), System::nanoTime);
+        StandbyBook standbyTracker = new StandbyBook(settings.jobs().dir(), System::nanoTime);
         TrainingLauncher.Surroundings surroundings = new TrainingLauncher.Surroundings(
                 feeds,
-                news::run,
+                reporter::run,
                 clock,
                 meters,
                 health,
                 settings.jobs().database().shared() ? RunFiles.LOCK_WAIT_SHARED : RunFiles.LOCK_WAIT,
-                copies(context, book),
-                settings.jobs().copied() ? new CatchUp(system, settings.jobs().dir(), book) : run -> {});
+                copies(context, standbyTracker),
+                settings.jobs().copied() ? new CatchUp(system, settings.jobs().dir(), standbyTracker) : run -> {});
         ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
                 system,
                 JobScheduler.create(
@@ -159,7 +159,7 @@ record NodeGuardian(
                         scheduling -> health.watched(
                                 JobScheduler.Command.class,
                                 "job scheduler",
-                                HubLookups.before(scheduling, HubSettings.ofProcess(), HubLookups.ANSWER_WITHIN))),
+                                HubLookups.wrap(scheduling, HubSettings.ofProcess(), HubLookups.LOOKUP_TIMEOUT))),
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
         if (settings.roles().contains("data")) {
             context.spawn(JoinedNode.unitHost(config, health, ChildUnits.of(TaskSettings.from(config))), "unit-host");
@@ -182,15 +182,15 @@ record NodeGuardian(
     }
 
     /** Sets up the replication of runs between control nodes that do not share a jobs folder. */
-    private Function<Path, Copies> copies(ActorContext<Void> context, StandbyBook book) {
+    private Function<Path, Copies> copies(ActorContext<Void> context, StandbyBook standbyTracker) {
         if (!settings.jobs().copied()) {
             return run -> Copies.NONE;
         }
         Path dir = settings.jobs().dir();
-        context.spawn(JobsFolderHost.create(dir, book), JobsFolderHost.NAME, DispatcherSelector.blocking());
+        context.spawn(JobsFolderHost.create(dir, standbyTracker), JobsFolderHost.NAME, DispatcherSelector.blocking());
         context.spawn(Standby.create(dir, settings.name(), false), "standby-records", DispatcherSelector.blocking());
         context.spawn(Standby.create(dir, settings.name(), true), "standby-rest", DispatcherSelector.blocking());
-        return book::of;
+        return standbyTracker::of;
     }
 
     /**
@@ -198,7 +198,7 @@ record NodeGuardian(
      * log lines.
      */
     static Behavior<NodeReader.Command> reader(
-            Config config, NodeSettings settings, Clock clock, ActorRef<BoardPost.Command> post) {
+            Config config, NodeSettings settings, Clock clock, ActorRef<BoardPost.Command> broadcaster) {
         System.setProperty("steel.log.node", settings.name());
         return NodeReader.create(
                 settings.name(),
@@ -206,7 +206,7 @@ record NodeGuardian(
                 config.getInt("steel.cluster.control-nodes"),
                 ProductVersion.read(),
                 clock,
-                figures -> post.tell(new BoardPost.Tell(new StatusBoard.NodeRead(figures))));
+                figures -> broadcaster.tell(new BoardPost.Tell(new StatusBoard.NodeRead(figures))));
     }
 
     private WorkerSettings workers(int incarnation) {

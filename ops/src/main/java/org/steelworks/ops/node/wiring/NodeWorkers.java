@@ -12,7 +12,7 @@ import org.steelworks.ops.platform.machine.WorkerJvm;
 /** Derives the settings of a node's worker processes from the node's configuration. */
 final class NodeWorkers {
     /** Settings of a node that its workers need for their link with it. */
-    private static final List<String> LINK = List.of(
+    private static final List<String> LINK_KEYS = List.of(
             "steel.node.host",
             NodeSettings.BIND,
             "steel.cluster.tls.key-store",
@@ -28,7 +28,7 @@ final class NodeWorkers {
             Config config, NodeSettings node, Path driver, int slots, int threads, int incarnation) {
         List<String> flags =
                 new ArrayList<>(List.of("-Dsteel.log.level=INFO", "-Dsteel.node.incarnation=" + incarnation));
-        LINK.forEach(key -> flags.add("-D" + key + "=" + config.getString(key)));
+        LINK_KEYS.forEach(key -> flags.add("-D" + key + "=" + config.getString(key)));
         config.getConfig(AERON)
                 .entrySet()
                 .forEach(entry -> flags.add("-D" + AERON + "." + entry.getKey() + "="

@@ -11,12 +11,12 @@ import org.apache.pekko.cluster.typed.Subscribe;
 final class OnceMember {
     private OnceMember() {}
 
-    static <T> Behavior<SelfUp> of(Behavior<T> later, String name, Props props) {
+    static <T> Behavior<SelfUp> of(Behavior<T> behavior, String name, Props props) {
         return Behaviors.setup(context -> {
             Cluster.get(context.getSystem()).subscriptions().tell(Subscribe.create(context.getSelf(), SelfUp.class));
             return Behaviors.receive(SelfUp.class)
                     .onAnyMessage(up -> {
-                        context.spawn(later, name, props);
+                        context.spawn(behavior, name, props);
                         return Behaviors.empty();
                     })
                     .build();

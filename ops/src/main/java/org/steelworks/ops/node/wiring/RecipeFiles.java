@@ -22,23 +22,23 @@ import org.steelworks.core.spec.RunSpec;
 /** Checks that the files and folders in a recipe exist, without reading their contents. Blocks on disk I/O. */
 public final class RecipeFiles {
     private static final String SHARD = ".bin";
-    private static final String PACK = "Pack text into it first (steel pack), or correct the path";
+    private static final String PACK_HINT = "Pack text into it first (steel pack), or correct the path";
 
     /**
      * A path in a recipe that does not exist.
      *
      * @param problem the error, with key and line
-     * @param ofData whether data nodes read the path, so that it may exist on another machine
+     * @param readByDataNodes whether data nodes read the path, so that it may exist on another machine
      */
-    public record Missing(RecipeProblem problem, boolean ofData) {}
+    public record Missing(RecipeProblem problem, boolean readByDataNodes) {}
 
     private final Recipe recipe;
-    private final UnaryOperator<Path> here;
+    private final UnaryOperator<Path> toLocalPath;
     private final List<Missing> missing = new ArrayList<>();
 
-    private RecipeFiles(Recipe recipe, UnaryOperator<Path> here) {
+    private RecipeFiles(Recipe recipe, UnaryOperator<Path> toLocalPath) {
         this.recipe = recipe;
-        this.here = here;
+        this.toLocalPath = toLocalPath;
     }
 
     /** Returns the paths that are missing on this machine, in recipe order. */
@@ -49,13 +49,13 @@ public final class RecipeFiles {
     /**
      * Returns the missing paths, taking local shard copies into account.
      *
-     * @param here maps a data path to its location on this machine
+     * @param toLocalPath maps a data path to its location on this machine
      */
-    static List<Missing> missing(Recipe recipe, UnaryOperator<Path> here) {
-        RecipeFiles files = new RecipeFiles(recipe, here);
+    static List<Missing> missing(Recipe recipe, UnaryOperator<Path> toLocalPath) {
+        RecipeFiles files = new RecipeFiles(recipe, toLocalPath);
         switch (recipe.spec().kind()) {
             case PRETRAIN, SFT, DPO, GRPO -> files.training(recipe.training());
-            case PREPARE -> files.cleaning(recipe.prepare());
+            case PREPARE -> files.preprocessing(recipe.prepare());
             case EVAL -> {
                 files.model("eval.model", recipe.evaluation().model());
                 files.folder("eval.tokenizer", recipe.evaluation().tokenizer());
@@ -67,7 +67,7 @@ public final class RecipeFiles {
             }
             case PIPELINE -> {
                 for (int stage = 0; stage < recipe.stages().size(); stage++) {
-                    files.stage(stage + 1, missing(recipe.stages().get(stage), here));
+                    files.stage(stage + 1, missing(recipe.stages().get(stage), toLocalPath));
                 }
             }
         }
@@ -87,9 +87,9 @@ public final class RecipeFiles {
         }
     }
 
-    private void stage(int number, List<Missing> ofStage) {
-        for (Missing one : ofStage) {
-            missing.add(new Missing(one.problem().ofStage(number), one.ofData()));
+    private void stage(int number, List<Missing> stageFiles) {
+        for (Missing entry : stageFiles) {
+            missing.add(new Missing(entry.problem().ofStage(number), entry.readByDataNodes()));
         }
     }
 
@@ -100,17 +100,17 @@ public final class RecipeFiles {
     private void folder(String key, String path) {
         if (path != null && !Files.exists(Path.of(path))) {
             Optional<Setting> setting = recipe.settings().stream()
-                    .filter(one -> one.key().equals(key))
+                    .filter(entry -> entry.key().equals(key))
                     .findFirst();
             // a hub model is downloaded when its run starts
             if (setting.map(Setting::hub).isEmpty()) {
                 Optional<HubException> hub = setting.map(Setting::notOnHub);
-                String what = "there is no " + path
+                String description = "there is no " + path
                         + hub.map(e -> ", and " + e.reason()).orElse("");
                 add(
                         key,
                         key,
-                        what,
+                        description,
                         "Correct the path" + hub.map(e -> ". " + e.hint()).orElse(""),
                         false);
             }
@@ -133,12 +133,12 @@ public final class RecipeFiles {
 
     private void shards(String key, List<ShardSource> sets) {
         for (int set = 0; set < sets.size(); set++) {
-            Path path = here.apply(Path.of(sets.get(set).path()));
+            Path path = toLocalPath.apply(Path.of(sets.get(set).path()));
             String element = key + "[" + set + "].path";
             if (isMissing(path)) {
-                add(key, element, "there is no " + path, PACK, true);
+                add(key, element, "there is no " + path, PACK_HINT, true);
             } else if (!holdsShards(path)) {
-                add(key, element, "the folder " + path + " holds no shards", PACK, true);
+                add(key, element, "the folder " + path + " holds no shards", PACK_HINT, true);
             }
         }
     }
@@ -155,20 +155,20 @@ public final class RecipeFiles {
         }
     }
 
-    private void cleaning(PrepareSpec cleaning) {
-        for (int input = 0; input < cleaning.inputs().size(); input++) {
-            Path path = Path.of(cleaning.inputs().get(input));
+    private void preprocessing(PrepareSpec spec) {
+        for (int input = 0; input < spec.inputs().size(); input++) {
+            Path path = Path.of(spec.inputs().get(input));
             if (isMissing(path)) {
                 add("prepare.in", "prepare.in[" + input + "]", "there is no " + path, "Correct the path", true);
             }
         }
-        if (!PrepareSpec.BUILT_IN.contains(cleaning.operators())) {
-            folder("prepare.recipe", cleaning.operators());
+        if (!PrepareSpec.BUILT_IN.contains(spec.operators())) {
+            folder("prepare.recipe", spec.operators());
         }
     }
 
-    private void add(String key, String element, String what, String hint, boolean ofData) {
+    private void add(String key, String element, String description, String hint, boolean readByDataNodes) {
         RecipeProblem.Code code = RecipeProblem.Code.CONTRADICTION;
-        missing.add(new Missing(new RecipeProblem(code, recipe.place(key), element, what, hint), ofData));
+        missing.add(new Missing(new RecipeProblem(code, recipe.location(key), element, description, hint), readByDataNodes));
     }
 }

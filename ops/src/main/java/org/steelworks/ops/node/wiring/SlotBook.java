@@ -20,8 +20,8 @@ final class SlotBook {
 
     /** Returns the last failure of slot 0 if all slots are given up, and otherwise an empty string. */
     String givenUp() {
-        boolean all = slots.size() == count
+        boolean allFailed = slots.size() == count
                 && slots.values().stream().allMatch(slot -> slot.state() == SlotStatus.State.FAILED);
-        return all && count > 0 ? "worker 0 was " + slots.get(0).lastFailure() : "";
+        return allFailed && count > 0 ? "worker 0 was " + slots.get(0).lastFailure() : "";
     }
 }

@@ -27,47 +27,47 @@ import org.steelworks.ops.run.inputs.ReadRecipe;
 record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, HubSettings hub)
         implements RecipeCheck {
     /** The survey of examples is informational, so a submission continues without it after this timeout. */
-    private static final Duration SURVEY_WITHIN = Duration.ofSeconds(10);
+    private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final RecipeCheck.Found NOTHING = new RecipeCheck.Found(List.of(), List.of());
+    private static final RecipeCheck.Found NO_FINDINGS = new RecipeCheck.Found(List.of(), List.of());
     private static final Logger LOG = LoggerFactory.getLogger(SubmitCheck.class);
 
     static SubmitCheck of(ChildTasks tasks, Config config, NodeSettings settings) {
-        boolean others = NodeFeed.joinable(settings);
+        boolean hasOtherNodes = NodeFeed.joinable(settings);
         MissingFilesRule rule = new MissingFilesRule(
-                settings.name(), others, others && config.getInt("steel.cluster.control-nodes") > 1);
+                settings.name(), hasOtherNodes, hasOtherNodes && config.getInt("steel.cluster.control-nodes") > 1);
         return new SubmitCheck(tasks, NodeFeed.copies(config), rule, HubSettings.ofProcess());
     }
 
     @Override
-    public RecipeCheck.Found look(String text, String name, Path folder, boolean confined) throws IOException {
+    public RecipeCheck.Found check(String text, String name, Path folder, boolean confined) throws IOException {
         List<HubUse> models = RunRecipes.reader().hubNames(text, name, folder);
         if (!models.isEmpty() && !HubLookups.cached(models, confined ? hub.anonymous() : hub)) {
-            return NOTHING;
+            return NO_FINDINGS;
         }
         Recipe recipe;
         try {
             recipe = tasks.run(new ReadRecipe(new RecipeSource(text, name, folder.toString(), List.of())));
         } catch (RecipeException e) {
-            return NOTHING;
+            return NO_FINDINGS;
         }
-        RecipeCheck.Found found = rule.decide(RecipeFiles.missing(recipe, copies::here));
+        RecipeCheck.Found found = rule.decide(RecipeFiles.missing(recipe, copies::localPath));
         return found.missing().isEmpty() ? new RecipeCheck.Found(List.of(), found.unchecked(), survey(recipe)) : found;
     }
 
     private List<JsonNode> survey(Recipe recipe) throws IOException {
-        long end = System.nanoTime() + SURVEY_WITHIN.toNanos();
+        long deadlineNs = System.nanoTime() + SURVEY_TIMEOUT.toNanos();
         try {
             return tasks.run(new SubmittedExamples(recipe), new TaskListener() {
                 @Override
                 public boolean cancelled() {
-                    return System.nanoTime() - end > 0;
+                    return System.nanoTime() - deadlineNs > 0;
                 }
             });
         } catch (CancellationException e) {
             LOG.info(
                     "A submit has no report of its examples, which were not read within {} s",
-                    SURVEY_WITHIN.toSeconds());
+                    SURVEY_TIMEOUT.toSeconds());
             return List.of();
         }
     }

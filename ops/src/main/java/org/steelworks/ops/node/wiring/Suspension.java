@@ -36,7 +36,7 @@ record Suspension(LocalNode node, Consumer<String> console) {
         List<JobView> training = training();
         if (!training.isEmpty()) {
             console.accept(
-                    "Saving the last decided step of " + described(training) + "; a second signal exits immediately");
+                    "Saving the last decided step of " + joinedIds(training) + "; a second signal exits immediately");
         }
         List<JobId> unfinished = suspend();
         long savingNs = System.nanoTime();
@@ -84,7 +84,7 @@ record Suspension(LocalNode node, Consumer<String> console) {
         return jobs;
     }
 
-    private static String described(List<JobView> jobs) {
+    private static String joinedIds(List<JobView> jobs) {
         return jobs.stream().map(job -> job.id().toString()).collect(Collectors.joining(", "));
     }
 

@@ -42,10 +42,10 @@ public final class TrainJob {
      */
     public JobView run(JobFollower.Listener listener) throws InterruptedException {
         JobFollower follower = new JobFollower(node, dir, listener);
-        JobView job = submitted();
+        JobView job = reviseOrSubmit();
         if (job.state() == JobState.STOPPED || job.state() == JobState.FAILED) {
-            JobView again = job;
-            job = accepted(node.ask(replyTo -> new JobScheduler.Resume(again.id(), replyTo)));
+            JobView toResume = job;
+            job = accepted(node.ask(replyTo -> new JobScheduler.Resume(toResume.id(), replyTo)));
         }
         if (workers > 0 && !job.state().ended()) {
             JobView scaled = job;
@@ -61,12 +61,12 @@ public final class TrainJob {
      * @throws EndSignals.EndAsked after a signal
      */
     public JobView runUntilSignal(JobFollower.Listener listener, Consumer<String> console) throws InterruptedException {
-        try (EndSignals signals = EndSignals.take()) {
+        try (EndSignals signals = EndSignals.install()) {
             try {
                 return run(new UntilSignal(listener, signals));
-            } catch (EndSignals.EndAsked asked) {
+            } catch (EndSignals.EndAsked shutdown) {
                 node.suspend(console);
-                throw asked;
+                throw shutdown;
             }
         }
     }
@@ -97,12 +97,12 @@ public final class TrainJob {
         }
     }
 
-    private JobView submitted() {
+    private JobView reviseOrSubmit() {
         String folder = dir.toString();
-        JobAnswer there =
+        JobAnswer existing =
                 node.ask(replyTo -> new JobScheduler.Revise(key, recipe, recipeName, folder, folder, replyTo));
-        if (!(there instanceof JobAnswer.Refused refused && refused.cause() == JobAnswer.Cause.NOT_FOUND)) {
-            return accepted(there);
+        if (!(existing instanceof JobAnswer.Refused refused && refused.cause() == JobAnswer.Cause.NOT_FOUND)) {
+            return accepted(existing);
         }
         String name = dir.getFileName().toString();
         return accepted(node.ask(

@@ -43,7 +43,7 @@ import sun.misc.SignalHandler;
 public final class WorkerMain {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerMain.class);
     private static final int FAILED = 70;
-    private static final Duration COUNT_EVERY = Duration.ofSeconds(5);
+    private static final Duration COUNTER_REPORT_INTERVAL = Duration.ofSeconds(5);
     private static final int TERMINATED = 128 + 15;
 
     private WorkerMain() {}
@@ -79,9 +79,9 @@ public final class WorkerMain {
     private static void leaveSignalsToTheNode() {
         Signal.handle(new Signal("INT"), SignalHandler.SIG_IGN);
         Signal.handle(new Signal("HUP"), SignalHandler.SIG_IGN);
-        AtomicBoolean told = new AtomicBoolean();
+        AtomicBoolean termReceived = new AtomicBoolean();
         Signal.handle(new Signal("TERM"), signal -> {
-            if (told.getAndSet(true)) {
+            if (termReceived.getAndSet(true)) {
                 Runtime.getRuntime().halt(TERMINATED);
             }
             LOG.info("this worker stops when its node stops; a second SIGTERM stops only this worker");
@@ -98,12 +98,12 @@ public final class WorkerMain {
                 AeronSettings.from(config),
                 options.aeron(),
                 new Parts(),
-                said -> node.get().tell(said),
+                report -> node.get().tell(report),
                 fatal);
         WorkerProtocol.Up up =
                 new WorkerProtocol.Up(self, ProcessHandle.current().pid());
         node.get().tell(up);
-        system.scheduler().scheduleWithFixedDelay(COUNT_EVERY, COUNT_EVERY, engine::count, system.executionContext());
+        system.scheduler().scheduleWithFixedDelay(COUNTER_REPORT_INTERVAL, COUNTER_REPORT_INTERVAL, engine::reportCounters, system.executionContext());
         return Behaviors.receive(WorkerProtocol.ToWorker.class)
                 .onMessage(WorkerProtocol.Reattach.class, reattach -> {
                     node.set(reattach.node());
@@ -111,15 +111,15 @@ public final class WorkerMain {
                     return Behaviors.same();
                 })
                 .onAnyMessage(message -> {
-                    engine.hear(message);
+                    engine.onMessage(message);
                     return Behaviors.same();
                 })
                 .build();
     }
 
     static Config config() {
-        Config own = ConfigFactory.load();
-        Map<String, Object> values = new HashMap<>(WorkerLink.settings(own));
+        Config base = ConfigFactory.load();
+        Map<String, Object> values = new HashMap<>(WorkerLink.settings(base));
         values.put("pekko.actor.provider", "remote");
         values.put("pekko.remote.artery.propagate-harmless-quarantine-events", "off");
         values.put("pekko.scheduler.tick-duration", "50 ms");
@@ -127,7 +127,7 @@ public final class WorkerMain {
         values.put("pekko.stdout-loglevel", "OFF");
         values.put("pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off");
         values.put("pekko.jvm-exit-on-fatal-error", "on");
-        return ConfigFactory.parseMap(values).withFallback(own);
+        return ConfigFactory.parseMap(values).withFallback(base);
     }
 
     /** Halts the process after an error that leaves the engine in an unknown state. The node restarts it. */
@@ -165,7 +165,7 @@ public final class WorkerMain {
         }
 
         @Override
-        public RewardFunction judge(RunSetup setup) {
+        public RewardFunction rewardFunction(RunSetup setup) {
             return AnswerJudge.of(setup);
         }
 

@@ -22,18 +22,18 @@ record WorkerOptions(String nodeActor, WorkerSettings settings, Path aeron) {
             values.put(arguments[i], arguments[i + 1]);
         }
         Endpoint inbox = new Endpoint(
-                need(values, "--machine"),
-                Integer.parseInt(need(values, "--stream")),
+                required(values, "--machine"),
+                Integer.parseInt(required(values, "--stream")),
                 values.getOrDefault("--udp", ""));
         WorkerSettings settings = new WorkerSettings(
-                WorkerId.parse(need(values, "--worker")),
-                Long.parseLong(need(values, "--incarnation")),
+                WorkerId.parse(required(values, "--worker")),
+                Long.parseLong(required(values, "--incarnation")),
                 inbox,
-                Integer.parseInt(need(values, "--threads")));
-        return new WorkerOptions(need(values, "--node-actor"), settings, Path.of(need(values, "--aeron")));
+                Integer.parseInt(required(values, "--threads")));
+        return new WorkerOptions(required(values, "--node-actor"), settings, Path.of(required(values, "--aeron")));
     }
 
-    private static String need(Map<String, String> values, String name) {
+    private static String required(Map<String, String> values, String name) {
         String value = values.get(name);
         if (value == null) {
             throw new IllegalArgumentException("a worker is started by its node: argument " + name + " is missing");

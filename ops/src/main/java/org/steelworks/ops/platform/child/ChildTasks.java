@@ -70,7 +70,7 @@ public final class ChildTasks {
 
             @Override
             public void report(Reason progress) {
-                requireWanted(task, listener);
+                checkNotCancelled(task, listener);
                 listener.progress(progress);
             }
         });
@@ -115,7 +115,7 @@ public final class ChildTasks {
         return new InterruptedIOException(task.activity() + " was interrupted");
     }
 
-    static void requireWanted(ChildTask<?> task, TaskListener listener) {
+    static void checkNotCancelled(ChildTask<?> task, TaskListener listener) {
         if (listener.cancelled()) {
             throw new CancellationException(task.activity() + " was cancelled");
         }

@@ -102,10 +102,10 @@ final class TaskPool {
         if (callers.size() > limits.parallel()) {
             listener.queued(limits.parallel());
         }
-        ChildTasks.requireWanted(task, listener);
+        ChildTasks.checkNotCancelled(task, listener);
         while (callers.indexOf(Thread.currentThread()) >= limits.parallel()) {
             wait(TaskProcess.POLL_MS);
-            ChildTasks.requireWanted(task, listener);
+            ChildTasks.checkNotCancelled(task, listener);
         }
     }
 

@@ -174,7 +174,7 @@ final class TaskProcess {
                 LOG.info("{}", note.sentence());
             }
             if (task.killable()) {
-                ChildTasks.requireWanted(task, listener);
+                ChildTasks.checkNotCancelled(task, listener);
             }
             if (usedMb() > limits.memoryMb()) {
                 throw new TaskAborted(activity + " " + explain(TaskMessage.Abort.MEMORY));

@@ -28,7 +28,7 @@ public final class ActorHealth {
 
     private final String node;
     private final Clock clock;
-    private final Map<String, Pulse> pulses = new ConcurrentHashMap<>();
+    private final Map<String, Pulse> statsByPath = new ConcurrentHashMap<>();
 
     public ActorHealth(String node, Clock clock) {
         this.node = node;
@@ -50,8 +50,8 @@ public final class ActorHealth {
         return Behaviors.intercept(() -> new Probe<>(type, role), behavior);
     }
 
-    public Map<String, Pulse> pulses() {
-        return pulses;
+    public Map<String, Pulse> statsByPath() {
+        return statsByPath;
     }
 
     /** One actor's statistics, kept across its restarts. */
@@ -132,48 +132,48 @@ public final class ActorHealth {
             this.role = role;
         }
 
-        private Pulse pulse(TypedActorContext<T> context) {
+        private Pulse stats(TypedActorContext<T> context) {
             String path = context.asJava().getSelf().path().toStringWithoutAddress();
-            return pulses.computeIfAbsent(path, key -> new Pulse(role));
+            return statsByPath.computeIfAbsent(path, key -> new Pulse(role));
         }
 
         @Override
         public Behavior<T> aroundStart(TypedActorContext<T> context, PreStartTarget<T> target) {
-            Pulse pulse = pulse(context);
+            Pulse stats = stats(context);
             try {
                 Behavior<T> next = target.start(context);
-                pulse.started();
+                stats.started();
                 return next;
             } catch (RuntimeException e) {
-                pulse.fail(e);
+                stats.fail(e);
                 throw e;
             }
         }
 
         @Override
         public Behavior<T> aroundReceive(TypedActorContext<T> context, T message, ReceiveTarget<T> target) {
-            Pulse pulse = pulse(context);
-            pulse.begin();
+            Pulse stats = stats(context);
+            stats.begin();
             try {
                 Behavior<T> next = target.apply(context, message);
-                pulse.end();
+                stats.end();
                 return next;
             } catch (RuntimeException e) {
-                pulse.fail(e);
+                stats.fail(e);
                 throw e;
             }
         }
 
         @Override
         public Behavior<T> aroundSignal(TypedActorContext<T> context, Signal signal, SignalTarget<T> target) {
-            Pulse pulse = pulse(context);
+            Pulse stats = stats(context);
             if (signal instanceof PostStop) {
-                pulse.stopped = true;
+                stats.stopped = true;
             }
             try {
                 return target.apply(context, signal);
             } catch (RuntimeException e) {
-                pulse.fail(e);
+                stats.fail(e);
                 throw e;
             }
         }

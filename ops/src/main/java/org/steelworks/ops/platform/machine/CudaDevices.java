@@ -36,7 +36,7 @@ public record CudaDevices(List<String> names) {
      * Returns the devices in {@code CUDA_VISIBLE_DEVICES}, or all with a device file if it is unset. The first
      * non-empty result is cached, so that losing a device does not reassign the other slots.
      */
-    public static CudaDevices here() {
+    public static CudaDevices detect() {
         return FOUND.updateAndGet(found -> found.names.isEmpty()
                 ? of(System.getenv(VARIABLE), Path.of("/dev"), Path.of("/proc/driver/nvidia/gpus"))
                 : found);

@@ -15,8 +15,8 @@ public final class MachineText {
     public record Ticks(long all, long idle) {
         /** The CPU utilization since {@code before} as a fraction, or null if no time has elapsed. */
         public Double busySince(Ticks before) {
-            long passed = all - before.all;
-            return passed <= 0 ? null : Math.max(0, 1.0 - (double) (idle - before.idle) / passed);
+            long elapsed = all - before.all;
+            return elapsed <= 0 ? null : Math.max(0, 1.0 - (double) (idle - before.idle) / elapsed);
         }
     }
 

@@ -41,7 +41,7 @@ public record NodeFigures(
     }
 
     /** Returns a copy with the time of receipt. */
-    public NodeFigures heard(long nowMs) {
+    public NodeFigures receivedAt(long nowMs) {
         return new NodeFigures(
                 node,
                 atMs,

@@ -18,9 +18,9 @@ public record Processors(boolean cpuBf16, int gpus, int gpuCapability, long gpuM
 
     /** Loads no libtorch and takes no GPU memory. */
     public static Processors read() {
-        boolean bf16 = DeviceFacts.multipliesBfloat16(Placement.HOST);
+        boolean bf16 = DeviceFacts.hasNativeBf16(Placement.HOST);
         Processors cpu = new Processors(bf16, 0, 0, 0);
-        GpuSetup setup = GpuSetup.here();
+        GpuSetup setup = GpuSetup.detect();
         try {
             return setup.ready()
                     ? new Processors(bf16, setup.count(), CudaDriver.capability(), CudaDriver.memoryBytes())

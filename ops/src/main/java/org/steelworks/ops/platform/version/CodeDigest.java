@@ -35,7 +35,7 @@ final class CodeDigest {
             CodeDigest.class);
 
     /** Jar metadata, which depends on the packaging and not on the code. */
-    private static final String PACKING = "META-INF/";
+    private static final String JAR_METADATA = "META-INF/";
 
     private CodeDigest() {}
 
@@ -43,11 +43,11 @@ final class CodeDigest {
         SortedMap<String, Long> files = new TreeMap<>();
         for (Class<?> module : MODULES) {
             try {
-                Path place = Path.of(module.getProtectionDomain()
+                Path location = Path.of(module.getProtectionDomain()
                         .getCodeSource()
                         .getLocation()
                         .toURI());
-                files.putAll(files(place));
+                files.putAll(files(location));
             } catch (URISyntaxException e) {
                 throw new IOException("the program's own files cannot be found: " + e.getMessage(), e);
             }
@@ -55,23 +55,23 @@ final class CodeDigest {
         return of(files);
     }
 
-    /** The checksum of each file in a jar or folder, except those under {@link #PACKING}. */
-    static SortedMap<String, Long> files(Path place) throws IOException {
+    /** The checksum of each file in a jar or folder, except those under {@link #JAR_METADATA}. */
+    static SortedMap<String, Long> files(Path location) throws IOException {
         SortedMap<String, Long> files = new TreeMap<>();
-        if (Files.isDirectory(place)) {
-            try (Stream<Path> all = Files.walk(place)) {
+        if (Files.isDirectory(location)) {
+            try (Stream<Path> all = Files.walk(location)) {
                 for (Path file : all.filter(Files::isRegularFile).toList()) {
                     CRC32 sum = new CRC32();
                     sum.update(Files.readAllBytes(file));
-                    files.put(place.relativize(file).toString(), sum.getValue());
+                    files.put(location.relativize(file).toString(), sum.getValue());
                 }
             }
         } else {
-            try (ZipFile jar = new ZipFile(place.toFile())) {
+            try (ZipFile jar = new ZipFile(location.toFile())) {
                 jar.stream().filter(entry -> !entry.isDirectory()).forEach(entry -> put(files, entry));
             }
         }
-        files.keySet().removeIf(name -> name.startsWith(PACKING));
+        files.keySet().removeIf(name -> name.startsWith(JAR_METADATA));
         return files;
     }
 

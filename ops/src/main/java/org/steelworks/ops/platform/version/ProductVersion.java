@@ -19,13 +19,13 @@ public record ProductVersion(String product, String build, String libtorch, Stri
             if (in == null) {
                 throw new IOException("resource " + RESOURCE + " is missing from this build: rebuild Steelworks");
             }
-            Properties written = new Properties();
-            written.load(in);
+            Properties properties = new Properties();
+            properties.load(in);
             return new ProductVersion(
-                    written.getProperty("version"),
+                    properties.getProperty("version"),
                     CodeDigest.ofThisProgram(),
-                    written.getProperty("pytorch"),
-                    written.getProperty("djl"));
+                    properties.getProperty("pytorch"),
+                    properties.getProperty("djl"));
         } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }

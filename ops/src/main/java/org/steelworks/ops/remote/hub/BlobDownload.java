@@ -30,7 +30,7 @@ final class BlobDownload {
      * The lock timeout as a multiple of the read timeout. It exceeds all retries of a live process, and its checksum
      * verification.
      */
-    private static final int LOCK_PATIENCE = 20;
+    private static final int LOCK_TIMEOUT_FACTOR = 20;
 
     /** Requests the file's bytes from an offset. The response has the status 200 or 206. */
     interface Content {
@@ -44,11 +44,11 @@ final class BlobDownload {
     private final Path lockFile;
     private final RemoteFile file;
     private final HubProgress progress;
-    private final LongConsumer written;
+    private final LongConsumer onProgress;
     private final PartialFiles partials;
     private Path partial;
 
-    /** @param written receives the number of the file's bytes that are on disk */
+    /** @param onProgress receives the number of the file's bytes that are on disk */
     BlobDownload(
             HubSettings settings,
             HubHttp http,
@@ -57,7 +57,7 @@ final class BlobDownload {
             Path lockFile,
             RemoteFile file,
             HubProgress progress,
-            LongConsumer written) {
+            LongConsumer onProgress) {
         this.settings = settings;
         this.http = http;
         this.content = content;
@@ -65,7 +65,7 @@ final class BlobDownload {
         this.lockFile = lockFile;
         this.file = file;
         this.progress = progress;
-        this.written = written;
+        this.onProgress = onProgress;
         this.partials = new PartialFiles(blob);
     }
 
@@ -111,22 +111,22 @@ final class BlobDownload {
     }
 
     private BlobLock lock() throws IOException {
-        long seen = -1;
-        long seenNs = 0;
+        long lastSize = -1;
+        long lastChangeNs = 0;
         while (true) {
-            Optional<BlobLock> lock = BlobLock.tryTake(lockFile);
+            Optional<BlobLock> lock = BlobLock.tryAcquire(lockFile);
             if (lock.isPresent()) {
                 return lock.get();
             }
-            if (seen < 0) {
+            if (lastSize < 0) {
                 progress.note("Waiting for another process that downloads " + file.name());
             }
             long size = partials.longest().toFile().length();
-            if (size != seen) {
-                seen = size;
-                seenNs = System.nanoTime();
-                written.accept(size);
-            } else if (System.nanoTime() - seenNs > settings.stall().toNanos() * LOCK_PATIENCE) {
+            if (size != lastSize) {
+                lastSize = size;
+                lastChangeNs = System.nanoTime();
+                onProgress.accept(size);
+            } else if (System.nanoTime() - lastChangeNs > settings.readTimeout().toNanos() * LOCK_TIMEOUT_FACTOR) {
                 throw new HubException(
                         HubException.Kind.FAILED,
                         "another process holds " + lockFile + " and makes no progress with " + file.name(),
@@ -148,7 +148,7 @@ final class BlobDownload {
                         furthest = out.size();
                         retries.progressed();
                     }
-                    retries.after(e);
+                    retries.backOff(e);
                 }
             }
             out.force(true);
@@ -157,33 +157,33 @@ final class BlobDownload {
 
     /** Reads one response into the file. */
     private void receive(FileChannel out) throws IOException, Transient {
-        long at = out.size();
-        try (Response response = content.from(at)) {
+        long offset = out.size();
+        try (Response response = content.from(offset)) {
             if (response.status() == 200) {
-                at = 0;
-            } else if (!response.header("Content-Range").startsWith("bytes " + at + "-")) {
+                offset = 0;
+            } else if (!response.header("Content-Range").startsWith("bytes " + offset + "-")) {
                 out.truncate(0);
                 throw http.broken(file.name(), new IOException("the server sent another range"));
             }
-            out.truncate(at).position(at);
+            out.truncate(offset).position(offset);
             byte[] buffer = new byte[BUFFER_BYTES];
-            while (at < file.size()) {
-                written.accept(at);
+            while (offset < file.size()) {
+                onProgress.accept(offset);
                 Retries.checkInterrupt();
-                ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read(response, buffer, at));
+                ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read(response, buffer, offset));
                 while (bytes.hasRemaining()) {
-                    at += out.write(bytes);
+                    offset += out.write(bytes);
                 }
             }
-            written.accept(at);
+            onProgress.accept(offset);
         }
     }
 
-    private int read(Response response, byte[] buffer, long at) throws Transient {
+    private int read(Response response, byte[] buffer, long offset) throws Transient {
         try {
             int count = response.body().read(buffer);
             if (count < 0) {
-                throw new IOException("it ended after " + at + " of " + file.size() + " bytes");
+                throw new IOException("it ended after " + offset + " of " + file.size() + " bytes");
             }
             return count;
         } catch (IOException e) {

@@ -39,7 +39,7 @@ public final class BlobLock implements AutoCloseable {
     }
 
     /** Tries to acquire the lock. Returns empty if it is already held. */
-    public static Optional<BlobLock> tryTake(Path file) throws IOException {
+    public static Optional<BlobLock> tryAcquire(Path file) throws IOException {
         Files.createDirectories(file.getParent());
         if (!Files.exists(file)) {
             Files.write(file, new byte[0], StandardOpenOption.CREATE);
@@ -57,7 +57,7 @@ public final class BlobLock implements AutoCloseable {
         LIBC.fchmod(lock.descriptor, GROUP_WRITABLE);
         boolean held = false;
         try {
-            held = lock.take(file);
+            held = lock.acquire(file);
             return held ? Optional.of(lock) : Optional.empty();
         } finally {
             if (!held) {
@@ -66,7 +66,7 @@ public final class BlobLock implements AutoCloseable {
         }
     }
 
-    private boolean take(Path file) throws IOException {
+    private boolean acquire(Path file) throws IOException {
         try {
             LIBC.flock(descriptor, LOCK_EX_NB);
             // some versions of Python's filelock delete the file when they release it

@@ -70,7 +70,7 @@ final class CachedRepository {
     }
 
     /** Records the commit that a name resolves to. */
-    void remember(HubName name, HubName pinned) throws IOException {
+    void saveRef(HubName name, HubName pinned) throws IOException {
         if (!pinned(name).equals(Optional.of(pinned))) {
             Files.createDirectories(ref(name).getParent());
             Path temporary = Files.writeString(temporary(), pinned.revision(), StandardCharsets.US_ASCII);
@@ -79,18 +79,18 @@ final class CachedRepository {
     }
 
     /** Whether the cache has the file, or a marker that the commit has no such file. */
-    boolean knows(HubName pinned, String file) {
-        return Files.isRegularFile(snapshot(pinned).resolve(file)) || Files.exists(absence(pinned, file));
+    boolean isResolved(HubName pinned, String file) {
+        return Files.isRegularFile(snapshot(pinned).resolve(file)) || Files.exists(absenceMarker(pinned, file));
     }
 
-    private Path absence(HubName pinned, String file) {
+    private Path absenceMarker(HubName pinned, String file) {
         return root.resolve(".no_exist").resolve(pinned.revision()).resolve(file);
     }
 
     void markAbsent(HubName pinned, String file) throws IOException {
-        if (!knows(pinned, file)) {
-            Files.createDirectories(absence(pinned, file).getParent());
-            Files.write(absence(pinned, file), new byte[0]);
+        if (!isResolved(pinned, file)) {
+            Files.createDirectories(absenceMarker(pinned, file).getParent());
+            Files.write(absenceMarker(pinned, file), new byte[0]);
         }
     }
 

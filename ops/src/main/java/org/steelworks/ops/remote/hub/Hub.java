@@ -82,23 +82,23 @@ public final class Hub implements HubModels {
         return folder(resolve(name, HubPart.MODEL, true, true));
     }
 
-    private HubName resolve(HubName name, HubPart part, boolean whole) throws HubException {
-        return resolve(name, part, whole, false);
+    private HubName resolve(HubName name, HubPart part, boolean allFiles) throws HubException {
+        return resolve(name, part, allFiles, false);
     }
 
-    /** @param whole false to download only the files needed to parse a recipe */
-    private HubName resolve(HubName name, HubPart part, boolean whole, boolean adapters) throws HubException {
+    /** @param allFiles false to download only the files needed to parse a recipe */
+    private HubName resolve(HubName name, HubPart part, boolean allFiles, boolean allowAdapters) throws HubException {
         CachedRepository cache = cache(name);
         Optional<HubName> copy = cache.pinned(name)
                 .filter(pinned -> RepositoryFiles.hasAdapter(folder(pinned))
-                        ? adapters || part == HubPart.TOKENIZER
-                        : usable(folder(pinned), part, whole));
+                        ? allowAdapters || part == HubPart.TOKENIZER
+                        : usable(folder(pinned), part, allFiles));
         if (!mayConnect || settings.offline()) {
             return copy.orElseThrow(() -> notCached(name, part));
         }
         if (name.pinned()
                 && copy.isPresent()
-                && RepositoryFiles.small(part, whole).stream().allMatch(file -> cache.knows(name, file))) {
+                && RepositoryFiles.nonWeightFiles(part, allFiles).stream().allMatch(file -> cache.isResolved(name, file))) {
             return name;
         }
         RemoteCommit commit;
@@ -109,12 +109,12 @@ public final class Hub implements HubModels {
             progress.note("Using the cached " + cached + ", because " + e.reason());
             return cached;
         }
-        if (!adapters || !RepositoryFiles.isAdapter(commit.fileNames())) {
+        if (!allowAdapters || !RepositoryFiles.isAdapter(commit.fileNames())) {
             RepositoryFiles.require(commit.fileNames(), part);
         }
         try {
-            download(commit, part, whole);
-            cache.remember(name, commit.name());
+            download(commit, part, allFiles);
+            cache.saveRef(name, commit.name());
             return commit.name();
         } catch (HubException e) {
             throw e;
@@ -123,17 +123,17 @@ public final class Hub implements HubModels {
         }
     }
 
-    private static boolean usable(Path snapshot, HubPart part, boolean whole) {
-        if (whole) {
+    private static boolean usable(Path snapshot, HubPart part, boolean allFiles) {
+        if (allFiles) {
             return RepositoryFiles.usable(snapshot, part);
         }
         return part == HubPart.TOKENIZER || RepositoryFiles.usable(snapshot, HubPart.CONFIG);
     }
 
-    private void download(RemoteCommit commit, HubPart part, boolean whole) throws IOException {
+    private void download(RemoteCommit commit, HubPart part, boolean allFiles) throws IOException {
         HubName name = commit.name();
         Set<String> listed = commit.fileNames();
-        List<String> small = RepositoryFiles.small(part, whole);
+        List<String> small = RepositoryFiles.nonWeightFiles(part, allFiles);
         Stream<String> licences = small.contains(ModelLicence.FILE)
                 ? listed.stream().filter(ModelLicence::isLicenceFile)
                 : Stream.empty();
@@ -148,14 +148,14 @@ public final class Hub implements HubModels {
             }
         }
         // weights come last, so a snapshot with all its weights is complete
-        if (whole && part == HubPart.MODEL && RepositoryFiles.isAdapter(listed)) {
+        if (allFiles && part == HubPart.MODEL && RepositoryFiles.isAdapter(listed)) {
             download(
                     commit,
                     Stream.of(PeftConfig.FILE, PeftConfig.BASE_FILE)
                             .filter(listed::contains)
                             .toList());
             download(commit, List.of(PeftConfig.WEIGHTS));
-        } else if (whole && part == HubPart.MODEL) {
+        } else if (allFiles && part == HubPart.MODEL) {
             List<String> weights = RepositoryFiles.weights(folder(name));
             if (!listed.containsAll(weights)) {
                 throw RepositoryFiles.badIndex("names files that the repository does not have");
@@ -236,10 +236,10 @@ public final class Hub implements HubModels {
 
     private HubException unwritable(IOException e) throws HubException {
         Retries.checkInterrupt();
-        String why = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+        String cause = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
         return new HubException(
                 Kind.FAILED,
-                "the cache " + settings.cache() + " cannot be written (" + why + ")",
+                "the cache " + settings.cache() + " cannot be written (" + cause + ")",
                 "free some space or fix its permissions and run the command again, or " + OTHER_CACHE);
     }
 

@@ -65,7 +65,7 @@ final class HubHttp {
     private final URI endpoint;
     private final Origin origin;
     private SSLSocketFactory sockets;
-    private boolean answered;
+    private boolean hasResponded;
 
     HubHttp(HubSettings settings, Origin origin) {
         this.settings = settings;
@@ -94,12 +94,12 @@ final class HubHttp {
         return origin;
     }
 
-    /** Builds the error for a connection that broke while reading {@code what}. */
-    Transient broken(String what, IOException e) {
+    /** Builds the error for a connection that broke while reading {@code resource}. */
+    Transient broken(String resource, IOException e) {
         return new Transient(
                 new HubException(
                         Kind.FAILED,
-                        "the connection to " + hub() + " broke during the download of " + what + " (" + cause(e) + ")",
+                        "the connection to " + hub() + " broke during the download of " + resource + " (" + cause(e) + ")",
                         "run the command again to resume it, or set " + origin.variable() + " to a mirror"),
                 Duration.ZERO);
     }
@@ -127,7 +127,7 @@ final class HubHttp {
                     && !response.header("X-Linked-Etag").isEmpty()
                     && !response.header("X-Linked-Size").isEmpty();
             if (response.status() / 100 != 3 || described) {
-                return unlessBusy(response, address);
+                return throwIfRetryable(response, address);
             }
             try (response) {
                 address = redirected(address, response.header("Location"));
@@ -169,27 +169,27 @@ final class HubHttp {
                 response.close();
                 throw proxyLogin(proxy);
             }
-            answered = true;
+            hasResponded = true;
             return response;
         } catch (HubException e) {
             throw e;
         } catch (IOException e) {
-            String where = host(address) + proxy.described();
+            String target = host(address) + proxy.described();
             if (e.getCause() instanceof CertificateException) {
                 throw new HubException(
                         Kind.NOT_FOUND,
-                        "the certificate of " + where + " is not trusted",
+                        "the certificate of " + target + " is not trusted",
                         "name the PEM file of its authority in REQUESTS_CA_BUNDLE");
             }
             if (String.valueOf(e.getMessage()).matches("Unable to tunnel.* 407.*")) {
                 throw proxyLogin(proxy);
             }
             HubException failure = new HubException(
-                    answered ? Kind.FAILED : Kind.NOT_FOUND,
-                    "the " + origin.kind() + " cannot be reached at " + where + " (" + cause(e) + ")",
+                    hasResponded ? Kind.FAILED : Kind.NOT_FOUND,
+                    "the " + origin.kind() + " cannot be reached at " + target + " (" + cause(e) + ")",
                     "check the name, the network and the proxy settings, or set " + origin.variable() + " to a mirror");
             // fail without retries on a machine that has no network
-            if (!answered && (!connected || e instanceof SocketTimeoutException)) {
+            if (!hasResponded && (!connected || e instanceof SocketTimeoutException)) {
                 throw e instanceof UnknownHostException ? failure : failure.asTemporary();
             }
             throw new Transient(failure, Duration.ZERO);
@@ -223,24 +223,24 @@ final class HubHttp {
         if (proxy.login() != null) {
             connection.setAuthenticator(new ProxyLogin(proxy.login()));
         }
-        int stall = (int) settings.stall().toMillis();
+        int timeoutMs = (int) settings.readTimeout().toMillis();
         connection.setInstanceFollowRedirects(false);
-        connection.setConnectTimeout(Math.min(CONNECT_MS, stall));
-        connection.setReadTimeout(stall);
+        connection.setConnectTimeout(Math.min(CONNECT_MS, timeoutMs));
+        connection.setReadTimeout(timeoutMs);
         connection.setRequestProperty("User-Agent", "steelworks");
         connection.setRequestProperty("Accept", "*/*");
         connection.setRequestProperty("Accept-Encoding", "identity");
-        boolean own = address.getScheme().equalsIgnoreCase(endpoint.getScheme())
+        boolean sameOrigin = address.getScheme().equalsIgnoreCase(endpoint.getScheme())
                 && address.getHost().equalsIgnoreCase(endpoint.getHost())
                 && port(address) == port(endpoint);
-        if (own && hasToken()) {
+        if (sameOrigin && hasToken()) {
             connection.setRequestProperty(
                     "Authorization", origin.authorization().orElseThrow());
         }
         return connection;
     }
 
-    private Response unlessBusy(Response response, URI address) throws Transient {
+    private Response throwIfRetryable(Response response, URI address) throws Transient {
         int status = response.status();
         if (status != 408 && status != 429 && status < 500) {
             return response;

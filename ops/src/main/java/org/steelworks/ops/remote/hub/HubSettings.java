@@ -24,7 +24,7 @@ import org.steelworks.ops.platform.machine.NodeTokens;
  */
 public record HubSettings(Map<String, String> environment, Duration firstPause) {
     private static final String NO_TOKEN = "HF_HUB_DISABLE_IMPLICIT_TOKEN";
-    private static final Duration STALL = Duration.ofSeconds(30);
+    private static final Duration DEFAULT_READ_TIMEOUT = Duration.ofSeconds(30);
 
     public HubSettings {
         environment = Map.copyOf(environment);
@@ -42,9 +42,9 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
 
     /** The same settings without an access token. */
     public HubSettings anonymous() {
-        Map<String, String> without = new HashMap<>(environment);
-        NodeTokens.removeHubToken(without);
-        return new HubSettings(without, firstPause);
+        Map<String, String> copy = new HashMap<>(environment);
+        NodeTokens.removeHubToken(copy);
+        return new HubSettings(copy, firstPause);
     }
 
     /** The files in which {@code hf auth login} stores tokens. */
@@ -118,12 +118,12 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
     }
 
     /** How long a connection may be idle before it counts as broken. Total time has no limit. */
-    Duration stall() {
+    Duration readTimeout() {
         return first("HF_HUB_DOWNLOAD_TIMEOUT")
                 .filter(text -> text.matches("[0-9]{1,12}(\\.[0-9]+)?"))
                 .map(text -> (long) Math.min(Integer.MAX_VALUE, Double.parseDouble(text) * 1000))
                 .filter(millis -> millis > 0)
                 .map(Duration::ofMillis)
-                .orElse(STALL);
+                .orElse(DEFAULT_READ_TIMEOUT);
     }
 }

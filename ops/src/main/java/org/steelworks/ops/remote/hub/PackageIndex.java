@@ -74,9 +74,9 @@ public final class PackageIndex {
         Retries retries = new Retries(settings, progress);
         while (true) {
             try (Response response = get(page, wheel, 0)) {
-                return link(response, wheel).orElseThrow(() -> lacks(wheel, ""));
+                return link(response, wheel).orElseThrow(() -> notOffered(wheel, ""));
             } catch (Transient e) {
-                retries.after(e);
+                retries.backOff(e);
             }
         }
     }
@@ -97,9 +97,9 @@ public final class PackageIndex {
     /**
      * Downloads a file, or resumes an earlier download. The target appears once size and checksum are verified.
      *
-     * @param written receives the number of the file's bytes that are on disk
+     * @param onProgress receives the number of the file's bytes that are on disk
      */
-    public void download(URI address, Path target, long size, String sha256, HubProgress progress, LongConsumer written)
+    public void download(URI address, Path target, long size, String sha256, HubProgress progress, LongConsumer onProgress)
             throws IOException {
         String name = target.getFileName().toString();
         new BlobDownload(
@@ -110,7 +110,7 @@ public final class PackageIndex {
                         target.resolveSibling(name + ".lock"),
                         new RemoteFile(name, size, sha256),
                         progress,
-                        written)
+                        onProgress)
                 .run();
     }
 
@@ -125,10 +125,10 @@ public final class PackageIndex {
                 ? failure(
                         name() + " denies access (HTTP " + status + ")",
                         "write a valid login into " + setting + ", as in https://user:password@host/simple")
-                : lacks(wheel, " (HTTP " + status + ")");
+                : notOffered(wheel, " (HTTP " + status + ")");
     }
 
-    private HubException lacks(String wheel, String detail) {
+    private HubException notOffered(String wheel, String detail) {
         return failure(name() + " does not offer " + wheel + detail, "set " + setting + " to a full mirror of PyPI");
     }
 

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * cluster file systems. It resumes from a copy: the writer of a renamed file could still change it after it was verified.
  */
 record PartialFiles(Path blob) {
-    private static final String OWN = ".steel-";
+    private static final String INFIX = ".steel-";
     private static final String SUFFIX = ".incomplete";
 
     /** The file from which a download resumes. It may not exist. */
@@ -27,18 +27,18 @@ record PartialFiles(Path blob) {
     /** Creates a file with the bytes of the longest download so far. */
     Path resume() throws IOException {
         Path earlier = longest();
-        Path own = Files.createDirectories(blob.getParent())
-                .resolve(blob.getFileName() + OWN + UUID.randomUUID() + SUFFIX);
+        Path partial = Files.createDirectories(blob.getParent())
+                .resolve(blob.getFileName() + INFIX + UUID.randomUUID() + SUFFIX);
         try {
             return Files.isRegularFile(earlier) && Files.isReadable(earlier)
-                    ? Files.copy(earlier, own)
-                    : Files.createFile(own);
+                    ? Files.copy(earlier, partial)
+                    : Files.createFile(partial);
         } catch (IOException e) {
-            Files.deleteIfExists(own);
+            Files.deleteIfExists(partial);
             if (Files.exists(earlier)) {
                 throw e;
             }
-            return Files.createFile(own);
+            return Files.createFile(partial);
         }
     }
 
@@ -63,7 +63,7 @@ record PartialFiles(Path blob) {
     private List<Path> all() {
         return Stream.ofNullable(blob.getParent().toFile().list())
                 .flatMap(Stream::of)
-                .filter(name -> name.startsWith(blob.getFileName() + OWN) || name.equals(blob.getFileName() + SUFFIX))
+                .filter(name -> name.startsWith(blob.getFileName() + INFIX) || name.equals(blob.getFileName() + SUFFIX))
                 .map(blob::resolveSibling)
                 .toList();
     }

@@ -26,14 +26,14 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
 
     static ProxyChoice of(HubSettings settings, URI target) throws HubException {
         String variable = target.getScheme().toLowerCase(Locale.ROOT) + "_proxy";
-        Optional<String> given = settings.first(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
+        Optional<String> configured = settings.first(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
         String exceptions = settings.first("no_proxy", "NO_PROXY").orElse("");
-        if (given.isEmpty() || Stream.of(exceptions.split("[,\\s]+")).anyMatch(entry -> covers(entry, target))) {
+        if (configured.isEmpty() || Stream.of(exceptions.split("[,\\s]+")).anyMatch(entry -> covers(entry, target))) {
             return new ProxyChoice(Proxy.NO_PROXY, null);
         }
-        Matcher address = ADDRESS.matcher(given.get());
+        Matcher address = ADDRESS.matcher(configured.get());
         try {
-            if (!address.matches() || given.get().matches("(?i)(?!http://|socks5h?://)\\w+://.*")) {
+            if (!address.matches() || configured.get().matches("(?i)(?!http://|socks5h?://)\\w+://.*")) {
                 throw new IllegalArgumentException();
             }
             boolean socks = address.group(1) != null && !address.group(1).equalsIgnoreCase("http");
@@ -65,8 +65,8 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
         String host = target.getHost().toLowerCase(Locale.ROOT);
         if (entry.matches(IPV4 + "/([12]?[0-9]|3[0-2])") && host.matches(IPV4)) {
             int slash = entry.indexOf('/');
-            int free = 32 - Integer.parseInt(entry.substring(slash + 1));
-            return number(entry.substring(0, slash)) >> free == number(host) >> free;
+            int hostBits = 32 - Integer.parseInt(entry.substring(slash + 1));
+            return number(entry.substring(0, slash)) >> hostBits == number(host) >> hostBits;
         }
         String domain = "." + entry.toLowerCase(Locale.ROOT).replaceFirst("^\\*?\\.", "");
         return entry.equals("*")

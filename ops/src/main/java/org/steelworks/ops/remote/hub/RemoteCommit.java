@@ -35,26 +35,26 @@ final class RemoteCommit {
     /**
      * Asks the hub for the commit of a name and for its files.
      *
-     * @param patient whether this first request is repeated after a transient failure
+     * @param retry whether this first request is repeated after a transient failure
      */
-    RemoteCommit(HubSettings settings, HubName asked, boolean patient, HubProgress progress) throws HubException {
+    RemoteCommit(HubSettings settings, HubName requested, boolean retry, HubProgress progress) throws HubException {
         this.http = new HubHttp(settings, Origin.ofHub(settings));
         this.settings = settings;
         this.progress = progress;
-        this.name = asked;
-        String path = "/api/models/" + asked.repository() + "/revision/"
-                + asked.revisionOrMain().replace("/", "%2F") + "?blobs=true";
+        this.name = requested;
+        String path = "/api/models/" + requested.repository() + "/revision/"
+                + requested.revisionOrMain().replace("/", "%2F") + "?blobs=true";
         JsonNode info;
         try {
-            info = patient ? retried(() -> json(path)) : json(path);
+            info = retry ? retried(() -> json(path)) : json(path);
         } catch (Transient e) {
             throw e.failure;
         }
-        name = asked.at(info.path("sha").asText());
+        name = requested.at(info.path("sha").asText());
         if (!name.pinned() || !info.path("siblings").isArray()) {
             throw notAHub();
         }
-        if (asked.pinned() && !asked.equals(name)) {
+        if (requested.pinned() && !requested.equals(name)) {
             throw new HubException(
                     Kind.FAILED,
                     http.hub() + " offers commit " + name.revision() + " in place of the one that was asked for",
@@ -178,7 +178,7 @@ final class RemoteCommit {
             try {
                 return request.send();
             } catch (Transient e) {
-                retries.after(e);
+                retries.backOff(e);
             }
         }
     }

@@ -41,20 +41,20 @@ public final class RepositoryFiles {
     /**
      * The non-weight files of a part. A repository need not have all of them.
      *
-     * @param whole false for only the few kilobytes needed to parse a recipe
+     * @param allFiles false for only the few kilobytes needed to parse a recipe
      */
-    static List<String> small(HubPart part, boolean whole) {
+    static List<String> nonWeightFiles(HubPart part, boolean allFiles) {
         List<String> files = new ArrayList<>();
         if (part != HubPart.TOKENIZER) {
             files.add(CONFIG);
         }
         if (part != HubPart.CONFIG) {
             files.addAll(TEMPLATE);
-            files.addAll(whole ? TOKENIZER : List.of());
+            files.addAll(allFiles ? TOKENIZER : List.of());
         }
         if (part == HubPart.MODEL) {
             files.add("generation_config.json");
-            files.addAll(whole ? List.of(INDEX, ModelLicence.CARD, ModelLicence.FILE) : List.of());
+            files.addAll(allFiles ? List.of(INDEX, ModelLicence.CARD, ModelLicence.FILE) : List.of());
         }
         return files;
     }
@@ -80,8 +80,8 @@ public final class RepositoryFiles {
         return List.copyOf(names);
     }
 
-    static HubException badIndex(String what) {
-        return new HubException(Kind.FAILED, "its " + INDEX + " " + what, "choose another revision or repository");
+    static HubException badIndex(String problem) {
+        return new HubException(Kind.FAILED, "its " + INDEX + " " + problem, "choose another revision or repository");
     }
 
     /** Whether a snapshot has all files that a part requires. */

@@ -47,7 +47,7 @@ final class Retries {
     }
 
     /** Waits until the next attempt is due, or throws the failure if there will be no retry. */
-    void after(HubHttp.Transient failed) throws HubException {
+    void backOff(HubHttp.Transient failed) throws HubException {
         if (++failures >= MAX_ATTEMPTS || failed.retryAfter.compareTo(MAX_PAUSE) > 0) {
             throw failed.failure;
         }

@@ -35,7 +35,7 @@ public final class TrustedCertificates {
         try {
 
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, in(bundle), null);
+            context.init(null, fromBundle(bundle), null);
             return context.getSocketFactory();
         } catch (IOException | GeneralSecurityException e) {
             throw new HubException(
@@ -46,7 +46,7 @@ public final class TrustedCertificates {
     }
 
     /** Trusts only the authorities of a bundle. */
-    public static TrustManager[] in(Path bundle) throws IOException, GeneralSecurityException {
+    public static TrustManager[] fromBundle(Path bundle) throws IOException, GeneralSecurityException {
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(store(bundle));
         return trust.getTrustManagers();
@@ -63,9 +63,9 @@ public final class TrustedCertificates {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
         for (Path file : files) {
-            try (InputStream in = Files.newInputStream(file)) {
-                for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                    store.setCertificateEntry("authority-" + store.size(), one);
+            try (InputStream fromBundle = Files.newInputStream(file)) {
+                for (Certificate certificate : CertificateFactory.getInstance("X.509").generateCertificates(fromBundle)) {
+                    store.setCertificateEntry("authority-" + store.size(), certificate);
                 }
             }
         }

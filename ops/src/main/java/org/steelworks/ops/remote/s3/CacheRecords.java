@@ -55,14 +55,14 @@ record CacheRecords(S3Cache cache) {
         return file.isFile() ? file.length() + " " + file.lastModified() + " " + url.key() : "";
     }
 
-    /** Waits until no other thread or process downloads the object, and runs {@code waiting} meanwhile. */
-    BlobLock lock(S3Url url, Runnable waiting) throws IOException {
+    /** Waits until no other thread or process downloads the object, and runs {@code onWait} meanwhile. */
+    BlobLock lock(S3Url url, Runnable onWait) throws IOException {
         while (!Thread.currentThread().isInterrupted()) {
-            Optional<BlobLock> lock = BlobLock.tryTake(version(url));
+            Optional<BlobLock> lock = BlobLock.tryAcquire(version(url));
             if (lock.isPresent()) {
                 return lock.get();
             }
-            waiting.run();
+            onWait.run();
             LockSupport.parkNanos(LOCK_POLL_NS);
         }
         throw new InterruptedIOException(url + ": the download was stopped");
@@ -75,7 +75,7 @@ record CacheRecords(S3Cache cache) {
     }
 
     /** Records that these are all objects of an input, before they are downloaded. */
-    void listed(S3Input input, List<S3Object> objects) throws IOException {
+    void saveListing(S3Input input, List<S3Object> objects) throws IOException {
         Path file = listing(input);
         Path next = Files.createDirectories(file.getParent()).resolve(UUID.randomUUID() + ".tmp");
         Disk.publish(Files.write(next, objects.stream().map(CacheRecords::stamp).toList()), file);

@@ -24,7 +24,7 @@ record Download(Requests requests, S3Object object, Path target, long partBytes,
         PartialFile partial = new PartialFile(object, target, partBytes);
         BitSet done = partial.resume();
         try (FileChannel file = FileChannel.open(partial.data(), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            Parallel.run(partial.parts(), Requests.AT_ONCE, part -> {
+            Parallel.run(partial.parts(), Requests.MAX_CONCURRENT, part -> {
                 AtomicLong position = new AtomicLong(part * partBytes);
                 long end = Math.min(object.bytes(), position.get() + partBytes);
                 if (done.get(part)) {

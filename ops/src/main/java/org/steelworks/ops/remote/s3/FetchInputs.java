@@ -25,28 +25,28 @@ public record FetchInputs(List<S3Input> inputs) implements ChildTask<Boolean> {
             }
 
             @Override
-            public void fetch(List<S3Url> urls, HashProgress opening) throws IOException {
+            public void fetch(List<S3Url> urls, HashProgress openProgress) throws IOException {
                 try {
-                    tasks.run(new FetchInputs(whole(urls)), listener(opening));
+                    tasks.run(new FetchInputs(whole(urls)), listener(openProgress));
                 } catch (IOException e) {
                     throw new InvalidShard(e.getMessage(), e);
                 } finally {
-                    opening.downloading(Reason.NONE);
+                    openProgress.downloading(Reason.NONE);
                 }
             }
         };
     }
 
-    private static TaskListener listener(HashProgress opening) {
+    private static TaskListener listener(HashProgress openProgress) {
         return new TaskListener() {
             @Override
             public void progress(Reason progress) {
-                opening.downloading(progress);
+                openProgress.downloading(progress);
             }
 
             @Override
             public boolean cancelled() {
-                return opening.isCancelled();
+                return openProgress.isCancelled();
             }
         };
     }

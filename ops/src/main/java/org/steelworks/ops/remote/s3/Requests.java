@@ -40,10 +40,10 @@ final class Requests implements AutoCloseable {
      * The maximum number of requests in flight. One connection to S3 carries about 90 MB/s, so these fill a link of 10
      * Gbit/s.
      */
-    static final int AT_ONCE = 16;
+    static final int MAX_CONCURRENT = 16;
 
     private static final Duration MAX_PAUSE = Duration.ofSeconds(20);
-    private static final Duration CONNECT_WITHIN = Duration.ofSeconds(10);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     private static final Logger LOG = LoggerFactory.getLogger(Requests.class);
 
     /** One attempt. An {@link IOException} counts as a failure of the network, and a {@link DiskFailure} ends the attempts. */
@@ -65,14 +65,14 @@ final class Requests implements AutoCloseable {
     private final AwsCredentialsProvider credentials;
     private final WatchedHttp http;
     private final S3Client client;
-    private final Semaphore slots = new Semaphore(AT_ONCE, true);
+    private final Semaphore slots = new Semaphore(MAX_CONCURRENT, true);
 
     Requests(S3Settings settings) {
         this.settings = settings;
         Optional<URI> endpoint = settings.endpoint();
         server = endpoint.map(URI::toString).orElse("S3");
         credentials = credentials(settings);
-        http = new WatchedHttp(connections(settings).build(), settings.silence());
+        http = new WatchedHttp(connections(settings).build(), settings.idleTimeout());
         // many compatible servers refuse the SDK's newer checksums, so uploads carry Content-MD5
         S3ClientBuilder builder = S3Client.builder()
                 .httpClient(http)
@@ -92,9 +92,9 @@ final class Requests implements AutoCloseable {
 
     private static Apache5HttpClient.Builder connections(S3Settings settings) {
         Apache5HttpClient.Builder builder = Apache5HttpClient.builder()
-                .maxConnections(AT_ONCE)
-                .connectionTimeout(CONNECT_WITHIN)
-                .socketTimeout(settings.silence());
+                .maxConnections(MAX_CONCURRENT)
+                .connectionTimeout(CONNECT_TIMEOUT)
+                .socketTimeout(settings.idleTimeout());
         boolean loopback = settings.endpoint()
                 .filter(uri -> String.valueOf(uri.getHost()).matches("localhost|127[0-9.]+"))
                 .isPresent();
@@ -108,7 +108,7 @@ final class Requests implements AutoCloseable {
 
     private static TrustManager[] trusted(String bundle) {
         try {
-            return TrustedCertificates.in(Path.of(bundle));
+            return TrustedCertificates.fromBundle(Path.of(bundle));
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalArgumentException(
                     "AWS_CA_BUNDLE names " + bundle
@@ -151,22 +151,22 @@ final class Requests implements AutoCloseable {
         while (true) {
             long before = progress.getAsLong();
             try {
-                return once(url, request);
+                return sendOnce(url, request);
             } catch (S3Failure e) {
                 failures = progress.getAsLong() > before ? 0 : failures + 1;
                 if (e.kind() != S3Failure.Kind.UNREACHABLE || failures >= settings.attempts()) {
                     throw e;
                 }
                 LOG.debug("Retrying after: {}", e.getMessage());
-                long longest =
+                long maxPauseNs =
                         Math.min(MAX_PAUSE.toNanos(), (settings.firstPause().toNanos() << Math.min(failures, 16)) / 2);
-                pause(ThreadLocalRandom.current().nextLong(longest / 2, longest + 1));
+                pause(ThreadLocalRandom.current().nextLong(maxPauseNs / 2, maxPauseNs + 1));
             }
         }
     }
 
     /** Sends a request without retries. */
-    <T> T once(S3Url url, Request<T> request) throws IOException {
+    <T> T sendOnce(S3Url url, Request<T> request) throws IOException {
         try {
             slots.acquire();
         } catch (InterruptedException e) {

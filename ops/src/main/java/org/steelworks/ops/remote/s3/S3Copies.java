@@ -70,7 +70,7 @@ public final class S3Copies implements AutoCloseable {
             List<S3Object> wanted =
                     all.stream().filter(object -> input.selects(object.url())).toList();
             prune(input, all);
-            records.listed(input, wanted);
+            records.saveListing(input, wanted);
             missing.put(input, missing(wanted));
         }
         requireSpace(missing.values().stream().flatMap(List::stream).distinct().toList());
@@ -194,7 +194,7 @@ public final class S3Copies implements AutoCloseable {
         }
         LongConsumer bytes = progress.counting(
                 folder, objects.stream().mapToLong(S3Object::bytes).sum());
-        Parallel.run(objects.size(), S3Storage.FILES_AT_ONCE, i -> {
+        Parallel.run(objects.size(), S3Storage.MAX_CONCURRENT_FILES, i -> {
             S3Object object = objects.get(i);
             try (BlobLock unused = records.lock(object.url(), () -> bytes.accept(0))) {
                 if (records.isCurrent(object)) {

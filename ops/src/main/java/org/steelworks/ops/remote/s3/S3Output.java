@@ -41,8 +41,8 @@ public final class S3Output implements Closeable {
         work = cache.root()
                 .resolve("outputs")
                 .resolve(Sha256.of(settings.endpoint() + " " + url).substring(0, 32));
-        lock = BlobLock.tryTake(Path.of(work + ".lock"))
-                .orElseThrow(() -> taken(url, "another command on this machine is writing it"));
+        lock = BlobLock.tryAcquire(Path.of(work + ".lock"))
+                .orElseThrow(() -> alreadyExists(url, "another command on this machine is writing it"));
         try {
             Files.createDirectories(files());
             storage = S3Storage.open(settings);
@@ -62,7 +62,7 @@ public final class S3Output implements Closeable {
     }
 
     /** A file that exists once the local result is complete, and identifies the command that produced it. */
-    private Path madeBy() {
+    private Path commandFile() {
         return work.resolve("made-by");
     }
 
@@ -84,30 +84,30 @@ public final class S3Output implements Closeable {
         Optional<S3Storage.Content> marker = storage.get(marker(), MAX_MARKER_BYTES);
         if (marker.isEmpty()) {
             if (!storage.list(url).isEmpty()) {
-                throw taken(url, "the folder is not empty");
+                throw alreadyExists(url, "the folder is not empty");
             }
             storage.putIfAbsent(marker(), Files.readAllBytes(owner));
         } else if (!Arrays.equals(marker.get().bytes(), Files.readAllBytes(owner))) {
-            throw taken(url, "another machine is writing it, or did not finish");
+            throw alreadyExists(url, "another machine is writing it, or did not finish");
         }
         claimed = true;
-        if (Files.exists(madeBy()) && !Files.readString(madeBy()).equals(command)) {
+        if (Files.exists(commandFile()) && !Files.readString(commandFile()).equals(command)) {
             storage.delete(results().keySet());
             clear();
         }
-        return Files.exists(madeBy());
+        return Files.exists(commandFile());
     }
 
     /** Deletes local work that the command cannot resume. */
     public void clear() throws IOException {
-        Files.deleteIfExists(madeBy());
+        Files.deleteIfExists(commandFile());
         Disk.delete(files());
         Files.createDirectories(files());
     }
 
     /** Uploads the claimed folder, without the files that an earlier attempt has uploaded, and deletes the local result. */
     public void publishFolder(String command, S3Progress progress) throws IOException {
-        Disk.sync(Files.writeString(madeBy(), command));
+        Disk.sync(Files.writeString(commandFile(), command));
         Map<S3Url, Path> missing = results();
         for (S3Object object : storage.list(url)) {
             if (missing.containsKey(object.url()) && Files.size(missing.get(object.url())) == object.bytes()) {
@@ -132,17 +132,17 @@ public final class S3Output implements Closeable {
     /**
      * Checks that the URL is free for a single-file result.
      *
-     * @param beside candidate names of sibling files; each one that exists in S3 gets an empty local placeholder, so
+     * @param siblingNames candidate names of sibling files; each one that exists in S3 gets an empty local placeholder, so
      *     that the command avoids it
      */
-    public void claimFile(List<String> beside) throws IOException {
+    public void claimFile(List<String> siblingNames) throws IOException {
         if (url.key().isEmpty()
                 || !storage.list(url).isEmpty()
                 || storage.head(url).isPresent()) {
-            throw taken(url, "it exists already");
+            throw alreadyExists(url, "it exists already");
         }
         clear();
-        for (String name : beside) {
+        for (String name : siblingNames) {
             if (storage.head(url.parent().resolve(name)).isPresent()) {
                 Files.createFile(files().resolve(name));
             }
@@ -150,12 +150,12 @@ public final class S3Output implements Closeable {
     }
 
     /** Uploads the file and one sibling, and returns the sibling's URL. */
-    public S3Url publishFile(Path beside, S3Progress progress) throws IOException {
-        S3Url other = url.parent().resolve(beside.getFileName().toString());
+    public S3Url publishFile(Path sibling, S3Progress progress) throws IOException {
+        S3Url siblingUrl = url.parent().resolve(sibling.getFileName().toString());
         upload(Map.of(url, path()), progress);
-        storage.upload(beside, other);
+        storage.upload(sibling, siblingUrl);
         Disk.delete(work);
-        return other;
+        return siblingUrl;
     }
 
     private void upload(Map<S3Url, Path> files, S3Progress progress) throws IOException {
@@ -168,8 +168,8 @@ public final class S3Output implements Closeable {
                                 .sum()));
     }
 
-    private static FileAlreadyExistsException taken(S3Url url, String why) {
-        return new FileAlreadyExistsException(url + ": " + why + "; choose another --out, or delete what is there");
+    private static FileAlreadyExistsException alreadyExists(S3Url url, String reason) {
+        return new FileAlreadyExistsException(url + ": " + reason + "; choose another --out, or delete what is there");
     }
 
     /** Frees the folder if nothing was uploaded. */
@@ -177,7 +177,7 @@ public final class S3Output implements Closeable {
     public void close() throws IOException {
         try (lock;
                 storage) {
-            if (claimed && !Files.exists(madeBy())) {
+            if (claimed && !Files.exists(commandFile())) {
                 storage.delete(List.of(marker()));
             }
         }

@@ -19,8 +19,8 @@ public interface S3Progress {
             private long reportedNs = System.nanoTime();
 
             @Override
-            public synchronized void accept(long more) {
-                done += more;
+            public synchronized void accept(long delta) {
+                done += delta;
                 if (System.nanoTime() - reportedNs >= TimeUnit.SECONDS.toNanos(1)) {
                     reportedNs = System.nanoTime();
                     bytes(url, done, total);

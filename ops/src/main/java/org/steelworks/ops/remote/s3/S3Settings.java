@@ -12,11 +12,11 @@ import java.util.stream.Stream;
  * @param environment the standard AWS variables, including credentials
  * @param attempts the maximum number of consecutive failures without progress
  * @param firstPause the maximum backoff after the first failure; it doubles with each further one
- * @param silence the idle timeout of a connection
+ * @param idleTimeout the idle timeout of a connection
  * @param partBytes the part size of a transfer; S3 requires at least 5 MiB
  */
 public record S3Settings(
-        Map<String, String> environment, int attempts, Duration firstPause, Duration silence, long partBytes) {
+        Map<String, String> environment, int attempts, Duration firstPause, Duration idleTimeout, long partBytes) {
 
     public static S3Settings ofEnvironment() {
         return of(System.getenv());
@@ -38,7 +38,7 @@ public record S3Settings(
     }
 
     public S3Settings withAttempts(int count) {
-        return new S3Settings(environment, count, firstPause, silence, partBytes);
+        return new S3Settings(environment, count, firstPause, idleTimeout, partBytes);
     }
 
     /** The value of the first of these variables that is set. */

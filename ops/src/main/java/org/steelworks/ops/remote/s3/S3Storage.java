@@ -39,7 +39,7 @@ public final class S3Storage implements AutoCloseable {
     /** A listing is held in memory, where this many objects take about 300 MB. */
     private static final int MAX_OBJECTS = 1_000_000;
 
-    static final int FILES_AT_ONCE = 8;
+    static final int MAX_CONCURRENT_FILES = 8;
 
     private final Requests requests;
     private final long partBytes;
@@ -231,7 +231,7 @@ public final class S3Storage implements AutoCloseable {
     public void uploadAll(Map<S3Url, Path> files, LongConsumer progress) throws IOException {
 
         List<S3Url> urls = List.copyOf(files.keySet());
-        Parallel.run(urls.size(), FILES_AT_ONCE, i -> {
+        Parallel.run(urls.size(), MAX_CONCURRENT_FILES, i -> {
             Path file = files.get(urls.get(i));
             upload(file, 0, Files.size(file), urls.get(i), progress);
         });
@@ -249,7 +249,7 @@ public final class S3Storage implements AutoCloseable {
     public void downloadAll(Map<Path, S3Object> files, LongConsumer progress) throws IOException {
 
         List<Path> targets = List.copyOf(files.keySet());
-        Parallel.run(targets.size(), FILES_AT_ONCE, i -> {
+        Parallel.run(targets.size(), MAX_CONCURRENT_FILES, i -> {
             S3Object object = files.get(targets.get(i));
             new Download(requests, object, targets.get(i), partBytes, progress).run();
         });
@@ -258,7 +258,7 @@ public final class S3Storage implements AutoCloseable {
     /** Deletes objects in any order, and ignores missing ones. Each takes a request, because not all servers accept batches. */
     public void delete(Collection<S3Url> objects) throws IOException {
         List<S3Url> urls = List.copyOf(objects);
-        Parallel.run(urls.size(), Requests.AT_ONCE, i -> {
+        Parallel.run(urls.size(), Requests.MAX_CONCURRENT, i -> {
             S3Url url = urls.get(i);
             ifFound(
                     url,

@@ -18,8 +18,8 @@ final class SdkFailures {
     private SdkFailures() {}
 
     static S3Failure of(S3Url url, String server, Exception failure) {
-        if (failure instanceof AwsServiceException answer) {
-            return ofAnswer(url, server, answer);
+        if (failure instanceof AwsServiceException response) {
+            return ofResponse(url, server, response);
         }
         List<Throwable> causes = Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
                 .toList();
@@ -38,13 +38,13 @@ final class SdkFailures {
                 "Check the network and AWS_ENDPOINT_URL, and try again");
     }
 
-    private static S3Failure ofAnswer(S3Url url, String server, AwsServiceException answer) {
-        int status = answer.statusCode();
-        String given = answer.awsErrorDetails() == null
+    private static S3Failure ofResponse(S3Url url, String server, AwsServiceException response) {
+        int status = response.statusCode();
+        String rawCode = response.awsErrorDetails() == null
                 ? null
-                : answer.awsErrorDetails().errorCode();
-        String code = given != null && given.matches("[\\w.]{1,64}") ? given : "";
-        String said = " (" + (status + " " + code).strip() + ")";
+                : response.awsErrorDetails().errorCode();
+        String code = rawCode != null && rawCode.matches("[\\w.]{1,64}") ? rawCode : "";
+        String statusText = " (" + (status + " " + code).strip() + ")";
         return switch (code) {
             case "NoSuchBucket" ->
                 new S3Failure(
@@ -53,46 +53,46 @@ final class SdkFailures {
                         server + " has no bucket " + url.bucket(),
                         "Create the bucket, or check its name and AWS_ENDPOINT_URL");
             case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
-                new S3Failure(Kind.DENIED, url, server + " does not accept the credentials" + said, CREDENTIALS);
+                new S3Failure(Kind.DENIED, url, server + " does not accept the credentials" + statusText, CREDENTIALS);
             case "RequestTimeTooSkewed" ->
                 new S3Failure(
                         Kind.REFUSED, url, "this machine's clock differs from that of " + server, "Set the clock");
             case "AuthorizationHeaderMalformed", "PermanentRedirect" ->
-                new S3Failure(Kind.REFUSED, url, "the bucket is in another region" + said, "Set AWS_REGION");
+                new S3Failure(Kind.REFUSED, url, "the bucket is in another region" + statusText, "Set AWS_REGION");
             case "InvalidObjectState" ->
-                new S3Failure(Kind.REFUSED, url, "the object is archived" + said, "Restore it first");
+                new S3Failure(Kind.REFUSED, url, "the object is archived" + statusText, "Restore it first");
             case "RequestTimeout",
                     "BadDigest",
                     "IncompleteBody",
                     "InternalError",
                     "SlowDown",
-                    "ConditionalRequestConflict" -> unavailable(url, server, said);
+                    "ConditionalRequestConflict" -> unavailable(url, server, statusText);
             default ->
                 switch (status) {
                     case 401, 403 ->
                         new S3Failure(
                                 Kind.DENIED,
                                 url,
-                                server + " denies access" + said,
+                                server + " denies access" + statusText,
                                 CREDENTIALS + ", and their permissions for this prefix");
-                    case 404 -> new S3Failure(Kind.NOT_FOUND, url, "there is no such object" + said, "Check the URL");
+                    case 404 -> new S3Failure(Kind.NOT_FOUND, url, "there is no such object" + statusText, "Check the URL");
                     case 412, 416 -> S3Failure.changed(url);
-                    case 408, 429, 500, 502, 503, 504 -> unavailable(url, server, said);
+                    case 408, 429, 500, 502, 503, 504 -> unavailable(url, server, statusText);
                     default ->
                         new S3Failure(
                                 Kind.REFUSED,
                                 url,
-                                server + " refuses the request" + said,
+                                server + " refuses the request" + statusText,
                                 "Check AWS_ENDPOINT_URL, and look up that code in the server's documentation");
                 };
         };
     }
 
-    private static S3Failure unavailable(S3Url url, String server, String said) {
+    private static S3Failure unavailable(S3Url url, String server, String statusText) {
         return new S3Failure(
                 Kind.UNREACHABLE,
                 url,
-                server + " is overloaded or failing" + said,
+                server + " is overloaded or failing" + statusText,
                 "Try again later, or raise AWS_MAX_ATTEMPTS");
     }
 }

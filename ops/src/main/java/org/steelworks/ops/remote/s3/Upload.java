@@ -49,7 +49,7 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
         try {
             Parallel.run(
                     parts.length,
-                    Requests.AT_ONCE,
+                    Requests.MAX_CONCURRENT,
                     i -> parts[i] =
                             part(id, i + 1, offset + i * partBytes, Math.min(partBytes, length - i * partBytes)));
             return complete(id, parts, mark);
@@ -101,7 +101,7 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
     private void abort(String id) {
         boolean interrupted = Thread.interrupted();
         try {
-            requests.once(
+            requests.sendOnce(
                     url,
                     client -> client.abortMultipartUpload(abort -> abort.bucket(url.bucket())
                             .key(url.key())
@@ -127,18 +127,18 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
 
             @Override
             public int read() {
-                byte[] one = new byte[1];
-                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+                byte[] single = new byte[1];
+                return read(single, 0, 1) < 0 ? -1 : single[0] & 0xff;
             }
 
             @Override
-            public int read(byte[] bytes, int from, int most) {
+            public int read(byte[] bytes, int from, int maxBytes) {
                 if (done == length) {
                     return -1;
                 }
                 try {
                     int count =
-                            file.read(ByteBuffer.wrap(bytes, from, (int) Math.min(most, length - done)), offset + done);
+                            file.read(ByteBuffer.wrap(bytes, from, (int) Math.min(maxBytes, length - done)), offset + done);
                     if (count < 0) {
                         throw new EOFException("the file became shorter during its upload");
                     }

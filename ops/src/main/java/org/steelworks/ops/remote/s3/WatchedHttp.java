@@ -27,16 +27,16 @@ final class WatchedHttp implements SdkHttpClient {
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(Daemons.named("steel-s3-watch"));
 
-    WatchedHttp(SdkHttpClient http, Duration silence) {
+    WatchedHttp(SdkHttpClient http, Duration idleTimeout) {
         this.http = http;
-        var unused = timer.scheduleWithFixedDelay(() -> check(silence), CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
+        var unused = timer.scheduleWithFixedDelay(() -> check(idleTimeout), CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
     }
 
-    private void check(Duration silence) {
+    private void check(Duration idleTimeout) {
         calls.forEach((thread, call) -> {
             if (thread.isInterrupted()
                     || (call.sentNs() != null
-                            && System.nanoTime() - call.sentNs().get() > silence.toNanos())) {
+                            && System.nanoTime() - call.sentNs().get() > idleTimeout.toNanos())) {
                 call.request().abort();
             }
         });

@@ -18,7 +18,7 @@ public final class LineChart {
     private static final int BOTTOM = 30;
     private static final int TICKS = 5;
     /** A curve with at most this many points also gets a dot at each point. */
-    private static final int FEW = 40;
+    private static final int MAX_DOTTED_POINTS = 40;
 
     /** Curve colours in a standalone file. Web pages define them as the classes {@code series-0} and so on. */
     private static final List<String> COLOURS =
@@ -207,20 +207,20 @@ public final class LineChart {
 
     private void curve(StringBuilder out, Curve curve, String series) {
         StringBuilder path = new StringBuilder();
-        boolean pen = false;
+        boolean penDown = false;
         for (Point point : curve.points()) {
             if (!Double.isFinite(point.value())) {
-                pen = false;
+                penDown = false;
                 continue;
             }
-            path.append(pen ? 'L' : 'M')
+            path.append(penDown ? 'L' : 'M')
                     .append(number(x(point.step())))
                     .append(' ')
                     .append(number(y(point.value())));
-            pen = true;
+            penDown = true;
         }
         out.append("<path class=\"chart-line" + series + "\" d=\"").append(path).append("\"/>");
-        if (curve.points().size() <= FEW) {
+        if (curve.points().size() <= MAX_DOTTED_POINTS) {
             curve.points().stream()
                     .filter(point -> Double.isFinite(point.value()))
                     .forEach(point -> dot(out, point, series));

@@ -14,18 +14,18 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 public final class MetricsHistory {
     private record State(long position, long unreadable, ThinnedSteps.State steps, ThinnedSteps.State validated) {}
 
-    private final Bookmark mark;
+    private final Bookmark bookmark;
     private final MetricsTail tail;
     private final ThinnedSteps steps = new ThinnedSteps();
     private final ThinnedSteps validated = new ThinnedSteps();
     /** The newest line if it was skipped without parsing, otherwise null. */
-    private byte[] passed;
+    private byte[] skippedLine;
 
-    private long passedUnreadable;
+    private long otherUnreadable;
 
     public MetricsHistory(Path path) {
         this.tail = new MetricsTail(path);
-        this.mark = new Bookmark(
+        this.bookmark = new Bookmark(
                 new DirectoryStore(path.toAbsolutePath().getParent()),
                 "",
                 path.getFileName().toString(),
@@ -37,27 +37,27 @@ public final class MetricsHistory {
      */
     public synchronized void refresh() throws IOException {
         if (tail.position() == 0) {
-            mark.read(State.class).ifPresent(this::restore);
+            bookmark.read(State.class).ifPresent(this::restore);
         }
-        passed = null;
+        skippedLine = null;
         tail.readLines(
                 () -> {
                     steps.clear();
                     validated.clear();
                 },
-                this::take);
-        if (passed != null) {
+                this::onLine);
+        if (skippedLine != null) {
             try {
-                steps.newest(StepMetricsJson.parse(passed, 0, passed.length));
+                steps.setNewest(StepMetricsJson.parse(skippedLine, 0, skippedLine.length));
             } catch (IOException e) {
-                passedUnreadable++;
+                otherUnreadable++;
             }
         }
     }
 
     private void restore(State state) {
         tail.skipTo(state.position());
-        passedUnreadable = state.unreadable();
+        otherUnreadable = state.unreadable();
         steps.restore(state.steps());
         validated.restore(state.validated());
     }
@@ -67,16 +67,16 @@ public final class MetricsHistory {
      * coordinates the run may call this.
      */
     synchronized void saveBookmark() {
-        mark.moveTo(tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
+        bookmark.moveTo(tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
     }
 
     /** Parses a line only if it will be plotted. Most lines of a long run are not. */
-    private void take(byte[] bytes, int from, int length) throws IOException {
-        if (steps.wantsNext() || StepMetricsJson.isValidated(bytes, from, length)) {
-            passed = null;
+    private void onLine(byte[] bytes, int from, int length) throws IOException {
+        if (steps.keepsNext() || StepMetricsJson.isValidated(bytes, from, length)) {
+            skippedLine = null;
             add(StepMetricsJson.parse(bytes, from, length));
         } else {
-            passed = Arrays.copyOfRange(bytes, from, from + length);
+            skippedLine = Arrays.copyOfRange(bytes, from, from + length);
             steps.skip();
         }
     }
@@ -101,6 +101,6 @@ public final class MetricsHistory {
 
     /** The number of lines that were selected for plotting but could not be parsed. */
     public synchronized long unreadable() {
-        return tail.unreadable() + passedUnreadable;
+        return tail.unreadable() + otherUnreadable;
     }
 }

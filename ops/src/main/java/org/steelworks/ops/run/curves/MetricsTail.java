@@ -22,7 +22,7 @@ public final class MetricsTail {
     @FunctionalInterface
     public interface Lines {
         /** @throws IOException if the line is not a metrics record */
-        void take(byte[] bytes, int from, int length) throws IOException;
+        void accept(byte[] bytes, int from, int length) throws IOException;
     }
 
     private final Path path;
@@ -43,7 +43,7 @@ public final class MetricsTail {
     }
 
     /** Delivers the appended lines unparsed, for callers that need only some of them. */
-    public void readLines(Runnable restart, Lines lines) throws IOException {
+    public void readLines(Runnable restart, Lines consumer) throws IOException {
         if (!Files.isRegularFile(path)) {
             return;
         }
@@ -52,11 +52,11 @@ public final class MetricsTail {
                 position = 0;
                 restart.run();
             }
-            read(channel, lines);
+            read(channel, consumer);
         }
     }
 
-    private void read(FileChannel channel, Lines lines) throws IOException {
+    private void read(FileChannel channel, Lines consumer) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         while (channel.read(buffer, position + buffer.position()) > 0) {
             byte[] bytes = buffer.array();
@@ -64,7 +64,7 @@ public final class MetricsTail {
             int from = 0;
             for (int i = 0; i < read; i++) {
                 if (bytes[i] == '\n') {
-                    give(bytes, from, i - from, lines);
+                    deliver(bytes, from, i - from, consumer);
                     from = i + 1;
                 }
             }
@@ -77,9 +77,9 @@ public final class MetricsTail {
         }
     }
 
-    private void give(byte[] bytes, int from, int length, Lines lines) {
+    private void deliver(byte[] bytes, int from, int length, Lines consumer) {
         try {
-            lines.take(bytes, from, length);
+            consumer.accept(bytes, from, length);
         } catch (IOException e) {
             unreadable++;
         }

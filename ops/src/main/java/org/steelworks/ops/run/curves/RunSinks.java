@@ -21,8 +21,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * its parent stops.
  */
 public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
-    private static final long PLOT_EVERY_MS = 10_000;
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final long PLOT_INTERVAL_MS = 10_000;
 
     /** The actor receives only its own timer ticks. */
     public sealed interface Command {}
@@ -40,7 +40,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private long lastStep = -1;
     private long plottedStep;
     private long plottedMs;
-    private String refusal = "";
+    private String lastError = "";
 
     private RunSinks(
             ActorContext<Command> context, String job, Path dir, StepListener meters, Clock clock, String host) {
@@ -62,7 +62,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
      */
     public static Behavior<Command> create(String job, Path dir, StepListener meters, Clock clock, String host) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
+            timers.startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
             return new RunSinks(context, job, dir, meters, clock, host);
         }));
     }
@@ -70,8 +70,8 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Look.class, look -> {
-                    take(false);
+                .onMessage(Look.class, poll -> {
+                    export(false);
                     return this;
                 })
                 .onSignal(PostStop.class, stop -> onStop())
@@ -79,7 +79,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     }
 
     private Behavior<Command> onStop() {
-        take(true);
+        export(true);
         meters.ended(job);
         try {
             if (events != null) {
@@ -91,15 +91,15 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
         return this;
     }
 
-    private void take(boolean plotNow) {
+    private void export(boolean plotNow) {
         try {
             if (lastStep < 0) {
                 lastStep = TensorBoardSteps.last(dir.resolve("tensorboard"));
                 tail.skipTowards(lastStep);
             }
-            tail.read(() -> {}, this::take);
+            tail.read(() -> {}, this::export);
             long now = clock.millis();
-            if (lastStep > plottedStep && (plotNow || Math.abs(now - plottedMs) >= PLOT_EVERY_MS)) {
+            if (lastStep > plottedStep && (plotNow || Math.abs(now - plottedMs) >= PLOT_INTERVAL_MS)) {
                 history.refresh();
                 history.saveBookmark();
                 RunPlots.write(dir.resolve("plots"), history.points());
@@ -107,21 +107,21 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
                 plottedMs = now;
             }
         } catch (IOException | UncheckedIOException e) {
-            refused(e.toString());
+            logFailure(e.toString());
             return;
         }
-        refusal = "";
+        lastError = "";
     }
 
     /** Logs an error only when it changes, because the export is retried every second. */
-    private void refused(String why) {
-        if (!why.equals(refusal)) {
-            refusal = why;
-            getContext().getLog().warn("Metrics of job {} cannot be updated: {}; retrying until it succeeds", job, why);
+    private void logFailure(String error) {
+        if (!error.equals(lastError)) {
+            lastError = error;
+            getContext().getLog().warn("Metrics of job {} cannot be updated: {}; retrying until it succeeds", job, error);
         }
     }
 
-    private void take(StepMetrics metrics) {
+    private void export(StepMetrics metrics) {
         if (metrics.step() <= lastStep) {
             return;
         }

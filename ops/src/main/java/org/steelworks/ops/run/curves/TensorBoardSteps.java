@@ -27,7 +27,7 @@ final class TensorBoardSteps {
             return 0;
         }
         long last = 0;
-        for (Path file : Disk.list(folder, one -> one.getFileName().toString().startsWith("events.out.tfevents."))) {
+        for (Path file : Disk.list(folder, entry -> entry.getFileName().toString().startsWith("events.out.tfevents."))) {
             last = Math.max(last, lastOf(file));
         }
         return last;
@@ -49,12 +49,12 @@ final class TensorBoardSteps {
     /** Records are recognized by their two checksums. */
     private static long lastOf(ByteBuffer window) {
         long last = 0;
-        for (int at = 0; at + HEADER_BYTES < window.limit(); at++) {
-            long length = window.getLong(at);
-            int data = at + HEADER_BYTES;
+        for (int offset = 0; offset + HEADER_BYTES < window.limit(); offset++) {
+            long length = window.getLong(offset);
+            int data = offset + HEADER_BYTES;
             if (length > 0
                     && length <= window.limit() - data - Integer.BYTES
-                    && isIntact(window, at, Long.BYTES)
+                    && isIntact(window, offset, Long.BYTES)
                     && isIntact(window, data, (int) length)) {
                 last = Math.max(last, step(window.slice(data, (int) length)));
             }

@@ -36,7 +36,7 @@ final class ThinnedSteps {
     }
 
     /** Whether the next step will be kept. */
-    boolean wantsNext() {
+    boolean keepsNext() {
         return seen % stride == 0;
     }
 
@@ -46,7 +46,7 @@ final class ThinnedSteps {
     }
 
     /** Sets the newest step, if it was skipped. */
-    void newest(StepMetrics metrics) {
+    void setNewest(StepMetrics metrics) {
         last = metrics;
     }
 

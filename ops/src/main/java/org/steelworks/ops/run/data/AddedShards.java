@@ -39,7 +39,7 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
                 added(spec, paths.stream().map(Path::toString).toList(), set);
         ShardRequest request = RunDataState.request(new RunId("folder"), spec, Path.of(""), null);
         List<Path> folders =
-                request.folders().stream().map(ShardCopies.NONE::here).toList();
+                request.folders().stream().map(ShardCopies.NONE::localPath).toList();
         List<Path> sources = new ArrayList<>(folders);
         spec.data().validation().forEach(source -> sources.add(Path.of(source.path())));
         sources.addAll(paths);
@@ -61,9 +61,9 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
      * @throws InvalidShard if the run has no such set, or does not support additions
      */
     public static ShardRequest.Added added(RunSpec.Training spec, List<String> paths, String set) throws InvalidShard {
-        int number = set(new SetNames(spec.data().train()), set);
-        requireOrder(spec.data());
-        return new ShardRequest.Added(number, paths);
+        int index = set(new SetNames(spec.data().train()), set);
+        checkOrderAllowsAdditions(spec.data());
+        return new ShardRequest.Added(index, paths);
     }
 
     /**
@@ -107,20 +107,20 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
         }
     }
 
-    private static int set(SetNames names, String named) throws InvalidShard {
-        if (named == null && names.sets().size() == 1) {
+    private static int set(SetNames names, String setName) throws InvalidShard {
+        if (setName == null && names.sets().size() == 1) {
             return 0;
         }
-        int number = named == null ? -1 : names.find(named);
-        if (number < 0) {
+        int index = setName == null ? -1 : names.find(setName);
+        if (index < 0) {
             throw new InvalidShard(
-                    (named == null ? "the run has several shard sets" : "the run has no shard set '" + named + "'")
-                            + "; specify the set for the new shards, by number or path, from " + names.listed());
+                    (setName == null ? "the run has several shard sets" : "the run has no shard set '" + setName + "'")
+                            + "; specify the set for the new shards, by number or path, from " + names.describe());
         }
-        return number;
+        return index;
     }
 
-    private static void requireOrder(DataSpec data) throws InvalidShard {
+    private static void checkOrderAllowsAdditions(DataSpec data) throws InvalidShard {
         if (data.order() == DataSpec.Order.ORIGINAL && data.train().size() > 1) {
             throw new InvalidShard("data.order is original and the run has "
                     + data.train().size() + " shard sets: this order draws sets at random, so shards cannot be added to"

@@ -13,13 +13,13 @@ public final class AskedWeights {
     /**
      * Returns the weights by shard set index.
      *
-     * @param named the weights, keyed by a set's index or path
+     * @param requested the weights, keyed by a set's index or path
      * @throws InvalidMixture if a set does not exist, or the run's mixture cannot be changed
      */
-    public static Map<Integer, Double> of(RunSpec.Training spec, Map<String, Double> named) throws InvalidMixture {
+    public static Map<Integer, Double> of(RunSpec.Training spec, Map<String, Double> requested) throws InvalidMixture {
         SetNames names = new SetNames(spec.data().train());
         if (names.sets().size() == 1) {
-            throw new InvalidMixture("the run has one shard set, " + names.listed()
+            throw new InvalidMixture("the run has one shard set, " + names.describe()
                     + ": there is nothing to mix it with. Only the sets of the recipe can be mixed; steel"
                     + " data add adds shards to this one");
         }
@@ -29,11 +29,11 @@ public final class AskedWeights {
                             + " weights, so the weights cannot be changed; that needs order: permuted");
         }
         Map<Integer, Double> weights = new HashMap<>();
-        for (Map.Entry<String, Double> entry : named.entrySet()) {
+        for (Map.Entry<String, Double> entry : requested.entrySet()) {
             int set = names.find(entry.getKey());
             if (set < 0) {
                 throw new InvalidMixture(
-                        "the run has no shard set '" + entry.getKey() + "', its sets are " + names.listed());
+                        "the run has no shard set '" + entry.getKey() + "', its sets are " + names.describe());
             }
             if (weights.putIfAbsent(set, entry.getValue()) != null) {
                 throw new InvalidMixture(
@@ -41,7 +41,7 @@ public final class AskedWeights {
             }
         }
         if (weights.isEmpty()) {
-            throw new InvalidMixture("no weight was given: name at least one of the sets " + names.listed());
+            throw new InvalidMixture("no weight was given: name at least one of the sets " + names.describe());
         }
         return weights;
     }

@@ -23,7 +23,7 @@ final class FolderDigest {
 
     static String of(Path folder) throws IOException {
         MessageDigest sha256 = Sha256.digest();
-        List<Path> files = Disk.list(folder, FolderDigest::counts);
+        List<Path> files = Disk.list(folder, FolderDigest::isHashed);
         if (HubName.ofSnapshot(folder).isPresent() && files.stream().anyMatch(Files::isSymbolicLink)) {
             // another tool may add weights of another format to the snapshot at any time
             List<String> weights = RepositoryFiles.weights(folder);
@@ -48,7 +48,7 @@ final class FolderDigest {
         return weights.contains(name) || name.equals(RepositoryFiles.CONFIG) || name.equals(RepositoryFiles.INDEX);
     }
 
-    private static boolean counts(Path file) {
+    private static boolean isHashed(Path file) {
         String name = file.getFileName().toString();
         return name.endsWith(".safetensors") || name.equals("config.json") || name.endsWith(".safetensors.index.json");
     }

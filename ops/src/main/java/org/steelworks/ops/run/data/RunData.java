@@ -26,13 +26,13 @@ import org.steelworks.ops.run.files.RunFolder;
  * it on a blocking dispatcher. Close it after the last block has been read. Not thread-safe.
  */
 public final class RunData implements AutoCloseable {
-    private final RunDataState book;
+    private final RunDataState state;
     private RunShards shards;
     private DataLedger ledger;
     private BlockSource blocks;
 
-    private RunData(RunDataState book, RunShards shards) {
-        this.book = book;
+    private RunData(RunDataState state, RunShards shards) {
+        this.state = state;
         this.shards = shards;
     }
 
@@ -43,12 +43,12 @@ public final class RunData implements AutoCloseable {
      * @throws IOException if a shard or index cannot be used; the message gives the file, cause and remedy
      */
     public static RunData open(RunSpec.Training spec, Path dir) throws IOException {
-        DataRecord known = RunDataFile.read(dir);
-        RunShards shards = shards(spec, dir, known);
+        DataRecord stored = RunDataFile.read(dir);
+        RunShards shards = shards(spec, dir, stored);
         try {
-            RunDataState book = RunDataState.of(spec, dir, known, shards.listing());
-            RunData data = new RunData(book, shards);
-            data.read(book.ledger());
+            RunDataState state = RunDataState.of(spec, dir, stored, shards.listing());
+            RunData data = new RunData(state, shards);
+            data.read(state.ledger());
             return data;
         } catch (IOException | RuntimeException e) {
             shards.close();
@@ -56,9 +56,9 @@ public final class RunData implements AutoCloseable {
         }
     }
 
-    private static RunShards shards(RunSpec.Training spec, Path dir, DataRecord known) throws IOException {
+    private static RunShards shards(RunSpec.Training spec, Path dir, DataRecord stored) throws IOException {
         return RunShards.open(
-                RunDataState.request(new RunId("folder"), spec, dir, known),
+                RunDataState.request(new RunId("folder"), spec, dir, stored),
                 ShardCopies.NONE.with(FetchInputs.shards(ChildTasks.IN_PROCESS)));
     }
 
@@ -67,32 +67,32 @@ public final class RunData implements AutoCloseable {
      * model.
      */
     public static String recipeDigestOf(RunSpec.Training spec, Path dir) throws IOException {
-        DataRecord known = RunDataFile.read(dir);
-        try (RunShards shards = shards(spec, dir, known)) {
-            return RunDataState.digest(spec, RunDataState.record(spec, dir, known, shards.listing()), shards.listing());
+        DataRecord stored = RunDataFile.read(dir);
+        try (RunShards shards = shards(spec, dir, stored)) {
+            return RunDataState.digest(spec, RunDataState.record(spec, dir, stored, shards.listing()), shards.listing());
         }
     }
 
     /** Takes ownership of added shards. They are read once the record assigns them a position in the sample order. */
-    public void take(AddedShards added) {
+    public void adopt(AddedShards added) {
         shards = shards.with(added.addition().set(), added.offer());
     }
 
     /** All shards of the run, and the positions at which they enter the sample order. */
     public RunDataFile record() {
-        return book.record();
+        return state.record();
     }
 
     /** The data ledger, without changes that have no position yet. */
     public DataLedger ledger() {
-        return book.ledger();
+        return state.ledger();
     }
 
     /** The samples of the current ledger. */
     public BlockSource blocks() {
-        if (!book.ledger().equals(ledger)) {
+        if (!state.ledger().equals(ledger)) {
             try {
-                read(book.ledger());
+                read(state.ledger());
             } catch (InvalidShard e) {
                 throw new IllegalStateException("data that were added are not open: " + e.getMessage(), e);
             }
@@ -100,19 +100,19 @@ public final class RunData implements AutoCloseable {
         return blocks;
     }
 
-    private void read(DataLedger of) throws InvalidShard {
-        blocks = shards.source(of);
-        ledger = of;
+    private void read(DataLedger newLedger) throws InvalidShard {
+        blocks = shards.source(newLedger);
+        ledger = newLedger;
     }
 
     /** Maps each step to its samples. */
     public FeedPlan feed() {
-        return book.feed();
+        return state.feed();
     }
 
     /** The digest of the recipe and the run's initial data. */
     public String recipeDigest() {
-        return book.recipeDigest();
+        return state.recipeDigest();
     }
 
     /** Returns the metadata for a checkpoint after the given step. */
@@ -126,23 +126,23 @@ public final class RunData implements AutoCloseable {
                 ledger().usedBefore(nextSample).toCanonicalJson(),
                 nextSample,
                 model,
-                book.tokenizerDigest(),
-                book.base());
+                state.tokenizerDigest(),
+                state.base());
     }
 
     /** Returns the values of consecutive samples, concatenated. */
     public int[] read(SampleRange samples) throws IOException {
         int length = blocks().blockLength();
-        int[] numbers = new int[samples.count() * length];
+        int[] values = new int[samples.count() * length];
         for (int i = 0; i < samples.count(); i++) {
-            blocks().read(samples.first() + i, numbers, i * length);
+            blocks().read(samples.first() + i, values, i * length);
         }
-        return numbers;
+        return values;
     }
 
     /** Returns the settings for writing the run's files. */
     public RunFolder folder(RunId run, Path dir, Recipe recipe, long fence) {
-        return book.folder(run, dir, recipe, fence);
+        return state.folder(run, dir, recipe, fence);
     }
 
     @Override

@@ -68,30 +68,30 @@ public final class RunDataState {
      * Builds the request for the shards that a run needs.
      *
      * @param dir the run folder
-     * @param known the stored data record, or null for a new run
+     * @param stored the stored data record, or null for a new run
      */
-    public static ShardRequest request(RunId run, RunSpec.Training spec, Path dir, DataRecord known)
+    public static ShardRequest request(RunId run, RunSpec.Training spec, Path dir, DataRecord stored)
             throws InvalidShard {
         Path file = dir.resolve(RunDataFile.FILE);
-        if (known != null && known.first().size() != spec.data().train().size()) {
+        if (stored != null && stored.first().size() != spec.data().train().size()) {
             throw new InvalidShard("data.train names " + spec.data().train().size() + " shard sets, but " + file
-                    + " has " + known.first().size() + ": resume with the sets that the run began with");
+                    + " has " + stored.first().size() + ": resume with the sets that the run began with");
         }
         ShardRequest request = new ShardRequest(
                 run,
-                named(spec.data().train()),
+                withPortablePaths(spec.data().train()),
                 List.of(),
-                known == null ? List.of() : known.first(),
+                stored == null ? List.of() : stored.first(),
                 file.toString(),
                 sampleLength(spec) - 1,
                 spec.train().ignoreIndex(),
                 spec.data().order(),
                 spec.train().seed(),
                 plan(spec),
-                spec.objective() == null ? spec.model().spec().vocabSize() : BlockSource.ANY_NUMBER,
+                spec.objective() == null ? spec.model().spec().vocabSize() : BlockSource.NO_ID_LIMIT,
                 validation(spec));
-        if (known != null) {
-            for (Addition addition : known.additions()) {
+        if (stored != null) {
+            for (Addition addition : stored.additions()) {
                 request = request.with(new ShardRequest.Added(addition.set(), addition.paths()), addition.shards());
             }
         }
@@ -99,7 +99,7 @@ public final class RunDataState {
     }
 
     /** Replaces S3 cache paths with their S3 names, because each node has its own cache. */
-    private static List<DataSpec.ShardSource> named(List<DataSpec.ShardSource> sets) {
+    private static List<DataSpec.ShardSource> withPortablePaths(List<DataSpec.ShardSource> sets) {
         return sets.stream()
                 .map(set -> new DataSpec.ShardSource(S3Cache.ofProcess().name(set.path()), set.weight()))
                 .toList();
@@ -121,24 +121,24 @@ public final class RunDataState {
 
     private static ShardRequest.Validation validation(RunSpec.Training spec) {
         List<DataSpec.ShardSource> sets = spec.data().validation();
-        int most = spec.train().validateEvery() > 0 ? spec.train().validateBatches() : 0;
+        int maxBatches = spec.train().validateEvery() > 0 ? spec.train().validateBatches() : 0;
         return sets.isEmpty()
                 ? null
-                : new ShardRequest.Validation(named(sets), most, spec.train().microBatch());
+                : new ShardRequest.Validation(withPortablePaths(sets), maxBatches, spec.train().microBatch());
     }
 
     /**
      * Creates the state. Reads the tokenizer and the initial model, so call it on a blocking dispatcher.
      *
      * @param dir the run folder, which need not exist yet
-     * @param known the stored data record, or null for a new run, which starts with the listed shards
+     * @param stored the stored data record, or null for a new run, which starts with the listed shards
      * @param listing a node's reply to the {@link #request}
      * @throws IOException if the shards do not match the recipe
      */
-    public static RunDataState of(RunSpec.Training spec, Path dir, DataRecord known, ShardListing listing)
+    public static RunDataState of(RunSpec.Training spec, Path dir, DataRecord stored, ShardListing listing)
             throws IOException {
         String tokenizerDigest = TokenizerFit.check(spec, listing.packed());
-        RunDataFile record = record(spec, dir, known, listing);
+        RunDataFile record = record(spec, dir, stored, listing);
         String recipeDigest = digest(spec, record, listing);
         ModelSource model = spec.model();
         BaseModel base = model.spec().hasLora()
@@ -149,18 +149,18 @@ public final class RunDataState {
 
     /** Creates the state from digests that another process has computed. Reads neither the model nor the tokenizer. */
     public static RunDataState of(
-            RunSpec.Training spec, Path dir, DataRecord known, ShardListing listing, Digests digests)
+            RunSpec.Training spec, Path dir, DataRecord stored, ShardListing listing, Digests digests)
             throws IOException {
-        return new RunDataState(spec, record(spec, dir, known, listing), listing, digests);
+        return new RunDataState(spec, record(spec, dir, stored, listing), listing, digests);
     }
 
     public Digests digests() {
         return digests;
     }
 
-    static RunDataFile record(RunSpec.Training spec, Path dir, DataRecord known, ShardListing listing)
+    static RunDataFile record(RunSpec.Training spec, Path dir, DataRecord stored, ShardListing listing)
             throws IOException {
-        DataRecord record = known == null ? new DataRecord(listing.sets(), List.of()) : known;
+        DataRecord record = stored == null ? new DataRecord(listing.sets(), List.of()) : stored;
         return RunDataFile.of(dir, weights(spec), spec.train().globalBatch(), record);
     }
 

@@ -17,19 +17,19 @@ record SetNames(List<DataSpec.ShardSource> sets) {
     }
 
     /** Returns the index of the named set, or -1. */
-    int find(String named) {
-        for (int number = 0; number < sets.size(); number++) {
-            if (named.equals(Integer.toString(number))
-                    || same(named, sets.get(number).path())) {
-                return number;
+    int find(String name) {
+        for (int index = 0; index < sets.size(); index++) {
+            if (name.equals(Integer.toString(index))
+                    || isSamePath(name, sets.get(index).path())) {
+                return index;
             }
         }
         return -1;
     }
 
-    private static boolean same(String named, String path) {
+    private static boolean isSamePath(String name, String path) {
         try {
-            return Path.of(S3Cache.ofProcess().local(named))
+            return Path.of(S3Cache.ofProcess().local(name))
                     .normalize()
                     .equals(Path.of(path).normalize());
         } catch (IllegalArgumentException noPath) {
@@ -38,11 +38,11 @@ record SetNames(List<DataSpec.ShardSource> sets) {
     }
 
     /** Lists all sets for a message: {@code 0: /a, 1: /b}. */
-    String listed() {
-        List<String> listed = new ArrayList<>();
-        for (int number = 0; number < sets.size(); number++) {
-            listed.add(number + ": " + S3Cache.ofProcess().name(sets.get(number).path()));
+    String describe() {
+        List<String> entries = new ArrayList<>();
+        for (int index = 0; index < sets.size(); index++) {
+            entries.add(index + ": " + S3Cache.ofProcess().name(sets.get(index).path()));
         }
-        return String.join(", ", listed);
+        return String.join(", ", entries);
     }
 }

@@ -9,10 +9,10 @@ import org.steelworks.data.finetune.row.InputReport;
 /** The number of passes (epochs) that a run makes through each source of its training data. */
 public record SourcePasses(List<Passes> sources) {
     /** The minimum number of passes for a repetition warning. */
-    private static final double REPEATED = 2;
+    private static final double WARN_MIN_PASSES = 2;
 
     /** A warning also requires this many times the passes through the other sources combined. */
-    private static final double FAR_MORE = 4;
+    private static final double WARN_MIN_RATIO = 4;
 
     /**
      * An entry of {@code data.train}.
@@ -72,11 +72,11 @@ public record SourcePasses(List<Passes> sources) {
                 .sum();
         List<String> warnings = new ArrayList<>();
         for (Passes source : sources) {
-            if (source.passes() < REPEATED || source.samples() == samples) {
+            if (source.passes() < WARN_MIN_PASSES || source.samples() == samples) {
                 continue;
             }
             double others = (drawn - source.passes() * source.samples()) / (samples - source.samples());
-            if (source.passes() >= FAR_MORE * others) {
+            if (source.passes() >= WARN_MIN_RATIO * others) {
                 warnings.add("warning: data.train: " + InputReport.visible(source.path())
                         + " is repeated far more than the other sources (" + number(source.passes())
                         + " passes against " + number(others)

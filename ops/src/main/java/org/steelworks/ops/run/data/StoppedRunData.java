@@ -35,10 +35,10 @@ public final class StoppedRunData {
     /** An actor that changes a stopped job's data in a child process, replies and stops. */
     public static Behavior<Void> changing(DataRequest request) {
         return Behaviors.<Object>setup(context -> {
-                    CompletionStage<JobAnswer> changing =
+                    CompletionStage<JobAnswer> result =
                             ChildTasks.of(context.getSystem()).start(task(request));
                     context.pipeToSelf(
-                            changing, (answer, failure) -> failure == null ? answer : DataAnswers.refused(failure));
+                            result, (answer, failure) -> failure == null ? answer : DataAnswers.refused(failure));
                     return Behaviors.receiveMessage(answer -> {
                         request.asked().replyTo().tell((JobAnswer) answer);
                         return Behaviors.stopped();
@@ -133,8 +133,8 @@ public final class StoppedRunData {
     }
 
     private static Addition add(Recipe recipe, Path dir, List<Path> paths, String set) throws IOException {
-        RunSpec.Training spec = training(recipe, dir);
-        RunDataFile data = known(recipe, dir);
+        RunSpec.Training spec = checkedSpec(recipe, dir);
+        RunDataFile data = loadDataFile(recipe, dir);
         try (AddedShards added = AddedShards.open(spec, data, paths, set)) {
             data.addToStopped(added.addition());
             return added.addition();
@@ -142,8 +142,8 @@ public final class StoppedRunData {
     }
 
     private static MixtureChange mix(Recipe recipe, Path dir, Map<String, Double> weights) throws IOException {
-        Map<Integer, Double> asked = AskedWeights.of(training(recipe, dir), weights);
-        return known(recipe, dir).mixStopped(asked);
+        Map<Integer, Double> requested = AskedWeights.of(checkedSpec(recipe, dir), weights);
+        return loadDataFile(recipe, dir).mixStopped(requested);
     }
 
     /**
@@ -151,23 +151,23 @@ public final class StoppedRunData {
      *
      * @param run the run's name in the error message
      */
-    public static void requireGrowing(RunSpec spec, String run) throws IOException {
+    public static void requireChangeableData(RunSpec spec, String run) throws IOException {
         if (!spec.kind().trains()) {
             throw new IOException(run + " is of kind " + spec.kind().key() + ": only training has data to change");
         }
-        if (spec.kind().tunes()) {
+        if (spec.kind().isFineTuning()) {
             throw new IOException(run + " is of kind " + spec.kind().key()
                     + " and keeps the examples that it began with: to train on other examples, start a new"
                     + " run with this one as its model.init");
         }
     }
 
-    private static RunSpec.Training training(Recipe recipe, Path dir) throws IOException {
-        requireGrowing(recipe.spec(), dir.toString());
+    private static RunSpec.Training checkedSpec(Recipe recipe, Path dir) throws IOException {
+        requireChangeableData(recipe.spec(), dir.toString());
         return recipe.training();
     }
 
-    private static RunDataFile known(Recipe recipe, Path dir) throws IOException {
+    private static RunDataFile loadDataFile(Recipe recipe, Path dir) throws IOException {
         RunSpec.Training spec = recipe.training();
         DataRecord record = RunDataFile.read(dir);
         if (record != null) {

@@ -45,7 +45,7 @@ final class TokenizerFit {
         for (PackedWith set : packed) {
             PackedWith first = packed.get(0);
             if (set.blockLength() != first.blockLength() || set.vocabularySize() != first.vocabularySize()) {
-                throw unlike(set, first);
+                throw mismatch(set, first);
             }
         }
     }
@@ -54,9 +54,9 @@ final class TokenizerFit {
         for (PackedWith set : packed) {
             PackedWith first = packed.get(0);
             if (!set.tokenizerDigest().equals(first.tokenizerDigest())
-                    && !liesWith(set, first.tokenizerDigest())
-                    && !liesWith(first, set.tokenizerDigest())) {
-                throw unlike(set, first);
+                    && !storedTokenizerMatches(set, first.tokenizerDigest())
+                    && !storedTokenizerMatches(first, set.tokenizerDigest())) {
+                throw mismatch(set, first);
             }
         }
     }
@@ -65,7 +65,7 @@ final class TokenizerFit {
      * Whether the tokenizer stored with a set matches both the set's digest and the given one. False if this node
      * cannot see that tokenizer.
      */
-    private static boolean liesWith(PackedWith set, String digest) throws IOException {
+    private static boolean storedTokenizerMatches(PackedWith set, String digest) throws IOException {
         Path copy = Path.of(set.folder()).resolve("tokenizer");
         if (!Files.isDirectory(copy)) {
             return false;
@@ -75,14 +75,14 @@ final class TokenizerFit {
         }
     }
 
-    private static InvalidShard unlike(PackedWith set, PackedWith first) {
-        return new InvalidShard("the shards in " + set.folder() + " were packed with " + said(set) + ", those in "
-                + first.folder() + " with " + said(first)
+    private static InvalidShard mismatch(PackedWith set, PackedWith first) {
+        return new InvalidShard("the shards in " + set.folder() + " were packed with " + describe(set) + ", those in "
+                + first.folder() + " with " + describe(first)
                 + ": pack the sets of a run with the same tokenizer and block length; if only the tokenizer's file was saved"
                 + " again, name model.tokenizer in the recipe");
     }
 
-    private static String said(PackedWith set) {
+    private static String describe(PackedWith set) {
         return "blocks of " + set.blockLength() + " tokens and a tokenizer of " + set.vocabularySize() + " ids (digest "
                 + set.tokenizerDigest() + ")";
     }

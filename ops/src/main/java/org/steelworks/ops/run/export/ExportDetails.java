@@ -25,7 +25,7 @@ public final class ExportDetails {
     /** The files that transformers saves for a tokenizer. */
     public static final List<String> TOKENIZER_FILES = List.of("tokenizer.json", "tokenizer_config.json");
     /** The files of a tokenizer in the older format. */
-    private static final List<String> OLDER = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
+    private static final List<String> LEGACY_TOKENIZER_FILES = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
 
     public static final String UNKNOWN_LICENCE =
             "the export states no licence, because that of the starting model was not found:"
@@ -34,8 +34,8 @@ public final class ExportDetails {
     private ExportDetails() {}
 
     /** Parses a dtype name. Returns empty if it is unknown. */
-    public static Optional<DType> dtype(String word) {
-        return switch (word) {
+    public static Optional<DType> dtype(String name) {
+        return switch (name) {
             case "float32" -> Optional.of(DType.F32);
             case "bfloat16" -> Optional.of(DType.BF16);
             default -> Optional.empty();
@@ -44,10 +44,10 @@ public final class ExportDetails {
 
     /** Whether a folder has a tokenizer that transformers can load. */
     public static boolean hasTokenizer(Path folder) {
-        return holds(folder, TOKENIZER_FILES) || holds(folder, OLDER);
+        return containsAll(folder, TOKENIZER_FILES) || containsAll(folder, LEGACY_TOKENIZER_FILES);
     }
 
-    private static boolean holds(Path folder, List<String> files) {
+    private static boolean containsAll(Path folder, List<String> files) {
         return files.stream().allMatch(file -> Files.isRegularFile(folder.resolve(file)));
     }
 
@@ -89,7 +89,7 @@ public final class ExportDetails {
         if (Files.isRegularFile(folder.resolve(StepLedgerFile.FILE))) {
             try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(folder), "")) {
                 ledger.forks().stream()
-                        .map(fork -> "its run was " + fork.sentence())
+                        .map(fork -> "its run was " + fork.describe())
                         .forEach(origin::add);
                 ledger.replayChapters().stream()
                         .skip(1)

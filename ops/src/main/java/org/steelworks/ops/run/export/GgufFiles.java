@@ -67,24 +67,24 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                     + ": give one with --tokenizer");
         }
         Path file = target.toAbsolutePath().normalize();
-        requireFree(file);
+        requireAbsent(file);
         String name = file.getFileName().toString();
         if (UNQUOTABLE.matcher(name).find()) {
             throw new FormatException("a Modelfile cannot name a file with a quotation mark or an invisible character:"
                     + " choose another name for --out");
         }
-        GgufTokenizer words = GgufTokenizer.read(tokenizer, spec, usage);
-        List<String> notes = new ArrayList<>(words.notes());
-        byte[] text = (modelfile(name, words, usage.generation()) + licenceCommands(licence, notes))
+        GgufTokenizer ggufTokenizer = GgufTokenizer.read(tokenizer, spec, usage);
+        List<String> notes = new ArrayList<>(ggufTokenizer.notes());
+        byte[] text = (modelfile(name, ggufTokenizer, usage.generation()) + licenceCommands(licence, notes))
                 .getBytes(StandardCharsets.UTF_8);
         Path modelfile = modelfilePath(file, text);
 
         Store store = new DirectoryStore(file.getParent());
         store.makeFolder("");
-        GgufExport.Report report = new GgufExport(title, licence, architecture, words.vocabulary(), type)
+        GgufExport.Report report = new GgufExport(title, licence, architecture, ggufTokenizer.vocabulary(), type)
                 .write(model.source(), store, name);
         new AtomicPublish(store).file("", modelfile.getFileName().toString(), text);
-        notes.addAll(notes(spec, words, report));
+        notes.addAll(notes(spec, ggufTokenizer, report));
         return new GgufFiles(file, modelfile, report.bytes(), notes);
     }
 
@@ -106,24 +106,24 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                 return path;
             }
         }
-        throw taken(paths.get(paths.size() - 1));
+        throw alreadyExists(paths.get(paths.size() - 1));
     }
 
-    private static void requireFree(Path file) throws FileAlreadyExistsException {
+    private static void requireAbsent(Path file) throws FileAlreadyExistsException {
         if (Files.exists(file)) {
-            throw taken(file);
+            throw alreadyExists(file);
         }
     }
 
-    private static FileAlreadyExistsException taken(Path file) {
+    private static FileAlreadyExistsException alreadyExists(Path file) {
         return new FileAlreadyExistsException(file + ": already exists; give --out a new file name, or remove it");
     }
 
-    private static String modelfile(String name, GgufTokenizer words, JsonNode generation) {
-        GgufVocabulary vocabulary = words.vocabulary();
+    private static String modelfile(String name, GgufTokenizer ggufTokenizer, JsonNode generation) {
+        GgufVocabulary vocabulary = ggufTokenizer.vocabulary();
         StringBuilder text = new StringBuilder("FROM \"./" + name + "\"\n");
         Optional<String> template =
-                vocabulary.chatTemplate() == null ? Optional.of("{{ .Prompt }}") : words.ollamaTemplate();
+                vocabulary.chatTemplate() == null ? Optional.of("{{ .Prompt }}") : ggufTokenizer.ollamaTemplate();
         template.ifPresent(go -> text.append("TEMPLATE \"\"\"").append(go).append("\"\"\"\n"));
         vocabulary.ends().stream()
                 .map(vocabulary.tokens()::get)
@@ -167,9 +167,9 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         return commands.toString();
     }
 
-    private static List<String> notes(ModelSpec spec, GgufTokenizer words, GgufExport.Report report) {
+    private static List<String> notes(ModelSpec spec, GgufTokenizer ggufTokenizer, GgufExport.Report report) {
         List<String> notes = new ArrayList<>();
-        GgufVocabulary vocabulary = words.vocabulary();
+        GgufVocabulary vocabulary = ggufTokenizer.vocabulary();
         if (report.widened() > 0) {
             notes.add("q8_0 needs rows whose length is a multiple of 32; matrices stored as f16 instead: "
                     + report.widened());
@@ -181,7 +181,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         if (!vocabulary.omittedEnds().isEmpty()) {
             notes.add("GGUF stores three end tokens, so llama.cpp may not stop at the ids " + vocabulary.omittedEnds());
         }
-        if (vocabulary.chatTemplate() != null && words.ollamaTemplate().isEmpty()) {
+        if (vocabulary.chatTemplate() != null && ggufTokenizer.ollamaTemplate().isEmpty()) {
             notes.add("the chat template could not be translated for Ollama: add a TEMPLATE to the Modelfile;"
                     + " llama.cpp uses the template in the GGUF file");
         }

@@ -62,21 +62,21 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
         } else {
             segmentation = new GgufSegmentation.ByteLevel(PreTokenizerRule.name(definition.frame(), folder), merges);
         }
-        try (Tokenizer words = Tokenizer.open(folder)) {
-            int[] start = words.promptStart();
+        try (Tokenizer tokenizer = Tokenizer.open(folder)) {
+            int[] start = tokenizer.promptStart();
             if (start.length > 1) {
                 throw PreTokenizerRule.refusal(folder, "it puts more than one token before a prompt");
             }
-            Optional<ChatTemplateText> chat = chatTemplate(words, usage);
+            Optional<ChatTemplateText> chat = chatTemplate(tokenizer, usage);
             Optional<OwnTemplate> program = chat.flatMap(GgufTokenizer::program);
-            List<Integer> ends = ends(words, program, spec, usage);
-            int bos = start.length == 1 ? start[0] : namedBos(words, chat, spec, ends);
+            List<Integer> endIds = endIds(tokenizer, program, spec, usage);
+            int bos = start.length == 1 ? start[0] : namedBos(tokenizer, chat, spec, endIds);
             String addedBos = start.length == 1 ? tokens.get(bos).text() : "";
             String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
-            Optional<String> ollama = program.flatMap(own ->
-                    OllamaTemplate.of(own, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
+            Optional<String> ollama = program.flatMap(modelTemplate ->
+                    OllamaTemplate.of(modelTemplate, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
             return new GgufTokenizer(
-                    new GgufVocabulary(segmentation, tokens, bos, start.length == 1, ends, jinja), ollama, notes);
+                    new GgufVocabulary(segmentation, tokens, bos, start.length == 1, endIds, jinja), ollama, notes);
         }
     }
 
@@ -115,15 +115,15 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     }
 
     /** The template that {@code steel generate --chat} uses. */
-    private static Optional<ChatTemplateText> chatTemplate(Tokenizer words, ModelUsage usage) throws IOException {
-        Optional<ChatTemplateText> own = words.chatTemplate();
+    private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, ModelUsage usage) throws IOException {
+        Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
         if (usage.chat() != null) {
-            Map<String, String> names = own.map(ChatTemplateText::tokens).orElse(Map.of());
+            Map<String, String> names = modelTemplate.map(ChatTemplateText::tokens).orElse(Map.of());
             return Optional.of(
                     new ChatTemplateText("the run's chat template", usage.chat().template(), names));
         }
-        boolean chatMl = words.special().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END));
-        return own.isEmpty() && chatMl ? TemplateRule.trained(ExamplesSpec.QWEN, null, own) : own;
+        boolean chatMl = tokenizer.special().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END));
+        return modelTemplate.isEmpty() && chatMl ? TemplateRule.trained(ExamplesSpec.QWEN, null, modelTemplate) : modelTemplate;
     }
 
     /** llama.cpp gives every template a {@code bos_token}, even if the tokenizer defines none. */
@@ -143,32 +143,32 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     }
 
     /** Returns the end token ids, most important first, because GGUF stores only three. */
-    private static List<Integer> ends(Tokenizer words, Optional<OwnTemplate> chat, ModelSpec spec, ModelUsage usage) {
-        Set<Integer> ends = new LinkedHashSet<>();
-        Map<String, Integer> special = words.special().byText();
-        words.special().eos().ifPresent(ends::add);
+    private static List<Integer> endIds(Tokenizer tokenizer, Optional<OwnTemplate> chat, ModelSpec spec, ModelUsage usage) {
+        Set<Integer> endIds = new LinkedHashSet<>();
+        Map<String, Integer> special = tokenizer.special().byText();
+        tokenizer.special().eos().ifPresent(endIds::add);
         if (usage.chat() != null) {
-            ends.add(usage.chat().endId());
+            endIds.add(usage.chat().endId());
         }
-        chat.map(template -> new SpelledTokens(special.keySet()).first(template.behindAnswer()))
+        chat.map(template -> new SpelledTokens(special.keySet()).first(template.afterAnswer()))
                 .map(special::get)
-                .ifPresent(ends::add);
-        ends.add(spec.eosId());
+                .ifPresent(endIds::add);
+        endIds.add(spec.eosId());
         if (usage.generation() != null) {
             JsonNode listed = usage.generation().path("eos_token_id");
-            ends.add(listed.asInt(-1));
-            listed.forEach(id -> ends.add(id.asInt(-1)));
+            endIds.add(listed.asInt(-1));
+            listed.forEach(id -> endIds.add(id.asInt(-1)));
         }
-        words.special().pad().ifPresent(ends::add);
-        return ends.stream().filter(id -> id >= 0 && id < spec.vocabSize()).toList();
+        tokenizer.special().pad().ifPresent(endIds::add);
+        return endIds.stream().filter(id -> id >= 0 && id < spec.vocabSize()).toList();
     }
 
     /** The BOS token of a tokenizer that adds none. Without this key, llama.cpp would take the id 11. */
-    private static int namedBos(Tokenizer words, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> ends) {
+    private static int namedBos(Tokenizer tokenizer, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> endIds) {
         int fallback =
-                spec.bosId() >= 0 && spec.bosId() < spec.vocabSize() ? spec.bosId() : ends.isEmpty() ? -1 : ends.get(0);
+                spec.bosId() >= 0 && spec.bosId() < spec.vocabSize() ? spec.bosId() : endIds.isEmpty() ? -1 : endIds.get(0);
         return chat.map(template -> template.tokens().get("bos_token"))
-                .map(words.special().byText()::get)
+                .map(tokenizer.special().byText()::get)
                 .orElse(fallback);
     }
 }

@@ -22,28 +22,28 @@ record GoTemplate(String source, Function<Place, String> output) {
 
     static final GoTemplate EMPTY = text("");
 
-    static final Condition SYSTEM = new Condition("$.System", place -> place.sample.system());
-    static final Condition TOOLS = new Condition("$.Tools", place -> place.sample.tools() > 0);
+    static final Condition SYSTEM = new Condition("$.System", context -> context.sample.system());
+    static final Condition TOOLS = new Condition("$.Tools", context -> context.sample.tools() > 0);
     static final Condition CONTENT =
-            new Condition(".Content", place -> !place.sample.content(place.turn).isEmpty());
+            new Condition(".Content", context -> !context.sample.content(context.turn).isEmpty());
     /** Spelled with {@code $m}, so that Ollama does not mistake it for the condition in {@link #eachCall}. */
-    static final Condition CALLS = new Condition("$m.ToolCalls", place -> place.sample.calls(place.turn) > 0);
+    static final Condition CALLS = new Condition("$m.ToolCalls", context -> context.sample.calls(context.turn) > 0);
 
     /** System messages do not count. */
-    static final Condition FIRST = new Condition("eq $previous \"none\"", place -> place.turn == 0);
+    static final Condition FIRST = new Condition("eq $previous \"none\"", context -> context.turn == 0);
 
     static final Condition LAST =
-            new Condition("$last", place -> place.turn == place.sample.turns().length() - 1);
+            new Condition("$last", context -> context.turn == context.sample.turns().length() - 1);
     static final Condition FIRST_USER = new Condition(
-            "eq $i $firstUser", place -> place.turn == place.sample.turns().indexOf('u'));
+            "eq $i $firstUser", context -> context.turn == context.sample.turns().indexOf('u'));
     static final Condition LAST_USER = new Condition(
-            "eq $i $lastUser", place -> place.turn == place.sample.turns().lastIndexOf('u'));
+            "eq $i $lastUser", context -> context.turn == context.sample.turns().lastIndexOf('u'));
     static final Condition AFTER_RESULT = new Condition(
-            "eq $previous \"tool\"", place -> place.sample.role(place.turn - 1).equals("tool"));
+            "eq $previous \"tool\"", context -> context.sample.role(context.turn - 1).equals("tool"));
     /** Fails in Go for the last message. */
     static final Condition BEFORE_RESULT = new Condition(
             "eq (index (slice $.Messages $i) 1).Role \"tool\"",
-            place -> place.sample.role(place.turn + 1).equals("tool"));
+            context -> context.sample.role(context.turn + 1).equals("tool"));
 
     /** @param item the index of the innermost loop */
     record Place(ChatSample sample, int turn, int item) {}
@@ -56,14 +56,14 @@ record GoTemplate(String source, Function<Place, String> output) {
             return new GoTemplate(
                     "{{ if " + source + " }}" + yes.source + (no.source.isEmpty() ? "" : "{{ else }}" + no.source)
                             + "{{ end }}",
-                    place -> (holds.test(place) ? yes : no).output.apply(place));
+                    context -> (holds.test(context) ? yes : no).output.apply(context));
         }
     }
 
     static GoTemplate forRole(String role, GoTemplate body) {
         return new Condition(
                         "eq .Role \"" + role + "\"",
-                        place -> place.sample.role(place.turn).equals(role))
+                        context -> context.sample.role(context.turn).equals(role))
                 .choose(body, EMPTY);
     }
 
@@ -79,22 +79,22 @@ record GoTemplate(String source, Function<Place, String> output) {
         }
         return new GoTemplate(
                 source + literal(text.substring(end)),
-                place -> ChatSample.MARKER.matcher(text).replaceAll(found -> {
+                context -> ChatSample.MARKER.matcher(text).replaceAll(found -> {
                     Slot slot = Slot.of(found.group(1));
-                    return slot.marker(slot == Slot.SYSTEM ? 0 : place.item);
+                    return slot.marker(slot == Slot.SYSTEM ? 0 : context.item);
                 }));
     }
 
     static GoTemplate join(GoTemplate... parts) {
         return new GoTemplate(
                 Arrays.stream(parts).map(GoTemplate::source).collect(Collectors.joining()),
-                place -> Arrays.stream(parts)
-                        .map(part -> part.output.apply(place))
+                context -> Arrays.stream(parts)
+                        .map(part -> part.output.apply(context))
                         .collect(Collectors.joining()));
     }
 
     static GoTemplate eachTool(String tool, String separator) {
-        return each("$.Tools", place -> place.sample.tools(), tool, separator);
+        return each("$.Tools", context -> context.sample.tools(), tool, separator);
     }
 
     /** Ollama recognizes a generated call by the text that follows {@code if .ToolCalls}, up to the first brace. */
@@ -103,16 +103,16 @@ record GoTemplate(String source, Function<Place, String> output) {
                 .choose(
                         join(
                                 text(opening),
-                                each(".ToolCalls", place -> place.sample.calls(place.turn), call, separator)),
+                                each(".ToolCalls", context -> context.sample.calls(context.turn), call, separator)),
                         EMPTY);
     }
 
     private static GoTemplate each(String list, ToIntFunction<Place> size, String item, String separator) {
-        GoTemplate body = join(new Condition("$j", place -> place.item > 0).choose(text(separator), EMPTY), text(item));
+        GoTemplate body = join(new Condition("$j", context -> context.item > 0).choose(text(separator), EMPTY), text(item));
         return new GoTemplate(
                 "{{ range $j, $_ := " + list + " }}" + body.source + "{{ end }}",
-                place -> IntStream.range(0, size.applyAsInt(place))
-                        .mapToObj(index -> body.output.apply(new Place(place.sample, place.turn, index)))
+                context -> IntStream.range(0, size.applyAsInt(context))
+                        .mapToObj(index -> body.output.apply(new Place(context.sample, context.turn, index)))
                         .collect(Collectors.joining()));
     }
 
@@ -130,8 +130,8 @@ record GoTemplate(String source, Function<Place, String> output) {
                 + (previous ? "{{ if ne .Role \"system\" }}{{ $previous = .Role }}{{ end }}" : "")
                 + "{{ end }}";
         return new GoTemplate(
-                source, place -> IntStream.range(0, place.sample.turns().length())
-                        .mapToObj(turn -> body.output.apply(new Place(place.sample, turn, turn)))
+                source, context -> IntStream.range(0, context.sample.turns().length())
+                        .mapToObj(turn -> body.output.apply(new Place(context.sample, turn, turn)))
                         .collect(Collectors.joining()));
     }
 

@@ -34,7 +34,7 @@ final class ModelScores {
     /** Results are in OUT/MODEL, three levels below the folder that contains OUT. */
     private static final int DEPTH = 3;
 
-    private static final int MOST_ENTRIES = 50_000;
+    private static final int MAX_ENTRIES = 50_000;
     private static final String METRIC = ",none";
     private static final String ERROR = "_stderr";
 
@@ -51,12 +51,12 @@ final class ModelScores {
         List<JsonNode> results = new ArrayList<>();
         List<String> digests = null;
         for (Path file : files) {
-            JsonNode read = read(file);
-            String arguments = read.path("config").path("model_args").asText();
+            JsonNode json = read(file);
+            String arguments = json.path("config").path("model_args").asText();
             if (arguments.contains("weights_digest=")) {
                 digests = digests == null ? digests(model) : digests;
                 if (!Collections.disjoint(List.of(arguments.split(",")), digests)) {
-                    results.add(read);
+                    results.add(json);
                 }
             }
         }
@@ -85,9 +85,9 @@ final class ModelScores {
         Set<String> subjects = new HashSet<>();
         result.path("group_subtasks").forEach(group -> group.forEach(name -> subjects.add(name.asText())));
         String limit = result.path("config").path("limit").asText("null");
-        String part = limit.equals("null") ? "" : " (first " + limit + " samples)";
+        String limitSuffix = limit.equals("null") ? "" : " (first " + limit + " samples)";
         result.path("results").fields().forEachRemaining(task -> {
-            boolean whole = result.path("groups").has(task.getKey()) || !subjects.contains(task.getKey());
+            boolean isAggregate = result.path("groups").has(task.getKey()) || !subjects.contains(task.getKey());
             List<ModelCard.Score> metrics = new ArrayList<>();
             task.getValue().fields().forEachRemaining(metric -> {
                 String name = metric.getKey();
@@ -95,12 +95,12 @@ final class ModelScores {
                         && !name.contains(ERROR)
                         && metric.getValue().isNumber()) {
                     metrics.add(new ModelCard.Score(
-                            task.getKey() + part,
+                            task.getKey() + limitSuffix,
                             name.substring(0, name.length() - METRIC.length()),
                             metric.getValue().asDouble()));
                 }
             });
-            if (whole && !metrics.isEmpty()) {
+            if (isAggregate && !metrics.isEmpty()) {
                 scores.put(task.getKey(), metrics);
             }
         });
@@ -130,7 +130,7 @@ final class ModelScores {
                 if (attributes.isRegularFile() && name.startsWith("results_") && name.endsWith(".json")) {
                     found.add(file.toAbsolutePath().normalize());
                 }
-                return ++entries < MOST_ENTRIES ? FileVisitResult.CONTINUE : FileVisitResult.TERMINATE;
+                return ++entries < MAX_ENTRIES ? FileVisitResult.CONTINUE : FileVisitResult.TERMINATE;
             }
 
             @Override

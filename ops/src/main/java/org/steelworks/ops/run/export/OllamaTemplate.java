@@ -125,7 +125,7 @@ final class OllamaTemplate {
                         GoTemplate.SYSTEM.choose(openGreeting(system), openGreeting(false)), text(answerOpening)),
                 text(Slot.ANSWER.marker(0)),
                 LAST.choose(EMPTY, text(answerClosing)));
-        GoTemplate whole = join(
+        GoTemplate translated = join(
                 byRequest(
                         GoTemplate.atTop(GoTemplate.TOOLS),
                         GoTemplate.atTop(GoTemplate.SYSTEM),
@@ -134,22 +134,22 @@ final class OllamaTemplate {
                         GoTemplate.forRole("user", user),
                         GoTemplate.forRole("assistant", tools ? GoTemplate.CALLS.choose(calls(), answer) : answer),
                         GoTemplate.forRole("tool", tools ? result() : EMPTY))));
-        require(!ChatSample.hasUnmarkedValue(whole.source()));
-        check(whole, CHECKED_CHATS, 0);
+        require(!ChatSample.hasUnmarkedValue(translated.source()));
+        check(translated, CHECKED_CHATS, 0);
         if (tools) {
             require(prompt(WITH_TOOLS).hasTools());
-            check(whole, CHECKED_CHATS, 1);
-            check(whole, CHECKED_CALLS, 3);
+            check(translated, CHECKED_CHATS, 1);
+            check(translated, CHECKED_CALLS, 3);
         }
-        return whole.source();
+        return translated.source();
     }
 
-    private void check(GoTemplate whole, List<String> conversations, int offered) {
+    private void check(GoTemplate translated, List<String> conversations, int toolCount) {
         for (String turns : conversations) {
             for (ChatSample sample :
-                    List.of(new ChatSample(turns, false, offered), new ChatSample(turns, system, offered))) {
+                    List.of(new ChatSample(turns, false, toolCount), new ChatSample(turns, system, toolCount))) {
                 accepted(sample)
-                        .ifPresent(expected -> require(whole.render(sample).equals(expected.text())));
+                        .ifPresent(expected -> require(translated.render(sample).equals(expected.text())));
             }
         }
     }
@@ -209,22 +209,22 @@ final class OllamaTemplate {
 
     private GoTemplate calls() {
         SampleText bare = prompt(WITH_TOOLS.with("ucr"));
-        SampleText spoken = prompt(WITH_TOOLS.with("ubr"));
+        SampleText withText = prompt(WITH_TOOLS.with("ubr"));
         // Ollama looks for the name and a JSON object in what the model generates
         require(bare.text().contains(Slot.CALL_NAME.marker(0)) && bare.text().contains(Slot.ARGUMENTS.marker(0)));
         String opening = withoutPrefix(bare.user(0).until(bare.call(0)), userClosing);
-        String spokenOpening = withoutPrefix(spoken.user(0).until(spoken.call(0)), userClosing);
+        String openingWithText = withoutPrefix(withText.user(0).until(withText.call(0)), userClosing);
         // only the part that the model generates tells Ollama how to recognize a call
         String generated = withoutPrefix(
                 bare.user(0).after(),
                 commonPrefix(bare.user(0).after(), prompt(PLAIN).user(2).after()));
-        String tag = commonSuffix(new SampleText(generated).call(0).before(), commonSuffix(opening, spokenOpening));
+        String tag = commonSuffix(new SampleText(generated).call(0).before(), commonSuffix(opening, openingWithText));
         // if a message may have only one call, each call becomes a message
         String separator = accepted(WITH_TOOLS.with("udrr"))
                 .map(two -> two.call(0).until(two.call(1)))
                 .orElse(callClosing() + opening);
         return join(
-                GoTemplate.CONTENT.choose(text(withoutSuffix(spokenOpening, tag)), text(withoutSuffix(opening, tag))),
+                GoTemplate.CONTENT.choose(text(withoutSuffix(openingWithText, tag)), text(withoutSuffix(opening, tag))),
                 GoTemplate.eachCall(tag, bare.call(0).text(), separator),
                 text(callClosing()));
     }

@@ -76,21 +76,21 @@ record SampleText(String text) {
                 text, markers.get(0).start(), markers.get(markers.size() - 1).end());
     }
 
-    static String commonPrefix(String one, String other) {
-        int end = UNIT.matcher(one)
+    static String commonPrefix(String first, String second) {
+        int end = UNIT.matcher(first)
                 .results()
-                .takeWhile(unit -> other.startsWith(unit.group(), unit.start()))
+                .takeWhile(unit -> second.startsWith(unit.group(), unit.start()))
                 .mapToInt(MatchResult::end)
                 .max()
                 .orElse(0);
-        return one.substring(0, end);
+        return first.substring(0, end);
     }
 
-    static String commonSuffix(String one, String other) {
-        return UNIT.matcher(one)
+    static String commonSuffix(String first, String second) {
+        return UNIT.matcher(first)
                 .results()
-                .map(unit -> one.substring(unit.start()))
-                .filter(other::endsWith)
+                .map(unit -> first.substring(unit.start()))
+                .filter(second::endsWith)
                 .findFirst()
                 .orElse("");
     }

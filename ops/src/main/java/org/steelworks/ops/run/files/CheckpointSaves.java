@@ -44,17 +44,17 @@ final class CheckpointSaves {
         this.answers = answers;
     }
 
-    void generation(GenerationPlan next, Fingerprint items) {
+    void generation(GenerationPlan next, Fingerprint nextFingerprint) {
         if (plan != null && plan.savesSince() != next.savesSince() && step >= 0) {
             abandon(step, "generation " + next.generation().number() + " began");
         }
         plan = next;
-        fingerprint = items;
+        fingerprint = nextFingerprint;
     }
 
-    void abandon(long ofStep, String reason) {
-        keeper.tell(new CheckpointKeeper.Abandon(ofStep, reason));
-        step = step == ofStep ? -1 : step;
+    void abandon(long abandonedStep, String reason) {
+        keeper.tell(new CheckpointKeeper.Abandon(abandonedStep, reason));
+        step = step == abandonedStep ? -1 : step;
     }
 
     void part(WorkerProtocol.PartReport part, boolean timed) {
@@ -65,18 +65,18 @@ final class CheckpointSaves {
         }
     }
 
-    private long number() {
+    private long saveGeneration() {
         return plan.savesSince();
     }
 
     private void saved(WorkerProtocol.Saved saved, boolean timed) {
         begin(saved.step(), saved.appliedSteps(), timed);
         try {
-            keeper.tell(new CheckpointKeeper.PartWritten(number(), group(saved)));
+            keeper.tell(new CheckpointKeeper.PartWritten(saveGeneration(), group(saved)));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             LOG.warn("the part of {} for step {} is invalid", saved.member(), saved.step(), e);
             keeper.tell(new CheckpointKeeper.PartFailed(
-                    number(),
+                    saveGeneration(),
                     saved.step(),
                     saved.member().toString(),
                     "its description is invalid: " + e.getMessage()));
@@ -88,7 +88,7 @@ final class CheckpointSaves {
         long applied = Math.min(failed.step(), plan.base().appliedSteps());
         begin(failed.step(), applied, false);
         keeper.tell(new CheckpointKeeper.PartFailed(
-                number(), failed.step(), failed.member().toString(), failed.reason()));
+                saveGeneration(), failed.step(), failed.member().toString(), failed.reason()));
     }
 
     private void begin(long next, long appliedSteps, boolean timed) {
@@ -107,7 +107,7 @@ final class CheckpointSaves {
                 folder.model(),
                 folder.tokenizerDigest(),
                 folder.base());
-        keeper.tell(new CheckpointKeeper.Begin(number(), facts, writers(), timed, answers));
+        keeper.tell(new CheckpointKeeper.Begin(saveGeneration(), facts, writers(), timed, answers));
     }
 
     /** Members that are primary of some bucket: the others have nothing to write. */

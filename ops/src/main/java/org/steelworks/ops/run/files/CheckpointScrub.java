@@ -30,26 +30,26 @@ public final class CheckpointScrub {
     /** Checks the newest checkpoint not yet checked in this round, and returns its fault, if any. */
     public Optional<Fault> next() throws IOException {
         List<CheckpointCatalog.Listing> all = catalog.list();
-        if (all.stream().allMatch(one -> seen.contains(one.step()))) {
+        if (all.stream().allMatch(candidate -> seen.contains(candidate.step()))) {
             seen.clear();
         }
         for (int i = all.size() - 1; i >= 0; i--) {
-            CheckpointCatalog.Listing one = all.get(i);
-            if (seen.add(one.step())) {
-                return look(one);
+            CheckpointCatalog.Listing candidate = all.get(i);
+            if (seen.add(candidate.step())) {
+                return check(candidate);
             }
         }
         return Optional.empty();
     }
 
-    private Optional<Fault> look(CheckpointCatalog.Listing one) throws IOException {
-        String fault = one.complete() ? CheckpointCatalog.fault(one.checkpoint()) : one.fault();
+    private Optional<Fault> check(CheckpointCatalog.Listing candidate) throws IOException {
+        String fault = candidate.complete() ? CheckpointCatalog.fault(candidate.checkpoint()) : candidate.fault();
         // a checkpoint that retention deleted during the check is not damaged
-        boolean there = catalog.list().stream().anyMatch(listing -> listing.step() == one.step());
-        return fault == null || !there
+        boolean stillExists = catalog.list().stream().anyMatch(listing -> listing.step() == candidate.step());
+        return fault == null || !stillExists
                 ? Optional.empty()
                 : Optional.of(new Fault(
-                        one.step(),
-                        "the checkpoint of step " + one.step() + " is damaged and will be skipped: " + fault));
+                        candidate.step(),
+                        "the checkpoint of step " + candidate.step() + " is damaged and will be skipped: " + fault));
     }
 }

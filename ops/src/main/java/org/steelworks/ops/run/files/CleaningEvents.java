@@ -21,7 +21,7 @@ public final class CleaningEvents implements Consumer<RunNews>, Closeable {
     private final Path dir;
     private final FolderLock lock;
     private final EventFile events;
-    private boolean refused;
+    private boolean writeFailing;
 
     private CleaningEvents(Path dir, FolderLock lock, EventFile events) {
         this.dir = dir;
@@ -38,7 +38,7 @@ public final class CleaningEvents implements Consumer<RunNews>, Closeable {
      */
     public static CleaningEvents open(Path dir, long fence) throws IOException {
         Files.createDirectories(dir);
-        FolderLock lock = FolderLock.take(dir, fence, LOCK_WAIT_NS);
+        FolderLock lock = FolderLock.acquire(dir, fence, LOCK_WAIT_NS);
         try {
             return new CleaningEvents(dir, lock, EventFile.open(dir));
         } catch (IOException | RuntimeException e) {
@@ -49,8 +49,8 @@ public final class CleaningEvents implements Consumer<RunNews>, Closeable {
 
     @Override
     public void accept(RunNews news) {
-        if (news instanceof RunNews.Told told && !told.type().equals(RunNews.Told.PROGRESS)) {
-            events.add(EventFile.line(told.time(), told.type(), null, told.node(), -1, told.cause()));
+        if (news instanceof RunNews.Told event && !event.type().equals(RunNews.Told.PROGRESS)) {
+            events.add(EventFile.line(event.time(), event.type(), null, event.node(), -1, event.cause()));
             write();
         }
     }
@@ -62,16 +62,16 @@ public final class CleaningEvents implements Consumer<RunNews>, Closeable {
                 events.writeNext();
             }
             events.sync();
-            refused = false;
+            writeFailing = false;
         } catch (IOException e) {
-            if (!refused) {
+            if (!writeFailing) {
                 LOG.error(
                         "{} cannot be written; its lines stay queued: {}",
                         dir.resolve(EventFile.FILE),
                         e.toString(),
                         e);
             }
-            refused = true;
+            writeFailing = true;
         }
     }
 

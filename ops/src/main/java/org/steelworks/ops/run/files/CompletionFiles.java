@@ -25,30 +25,30 @@ import org.steelworks.core.reward.AnsweredPrompt;
  */
 final class CompletionFiles {
     /** The maximum total size of the files in bytes. See {@link KeptCompletions}. */
-    static final long LIMIT = 512L << 20;
+    static final long MAX_BYTES = 512L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(CompletionFiles.class);
     private static final Pattern NAME = Pattern.compile("completions-([0-9]{1,18})\\.jsonl");
     /** The maximum number of steps with completions in flight. Workers are never further apart than this. */
-    private static final int UNDER_WAY = 3;
+    private static final int MAX_PENDING_STEPS = 3;
 
     private final Path dir;
-    private final int prompts;
+    private final int promptsPerStep;
     private final long limit;
-    private final NavigableMap<Long, NavigableMap<Long, AnsweredPrompt>> waiting = new TreeMap<>();
-    private boolean refused;
+    private final NavigableMap<Long, NavigableMap<Long, AnsweredPrompt>> pending = new TreeMap<>();
+    private boolean writeFailing;
 
     /**
      * @param dir the run folder
-     * @param prompts the number of prompts per step
+     * @param promptsPerStep the number of prompts per step
      */
-    CompletionFiles(Path dir, int prompts) {
-        this(dir, prompts, LIMIT);
+    CompletionFiles(Path dir, int promptsPerStep) {
+        this(dir, promptsPerStep, MAX_BYTES);
     }
 
-    CompletionFiles(Path dir, int prompts, long limit) {
+    CompletionFiles(Path dir, int promptsPerStep, long limit) {
         this.dir = dir;
-        this.prompts = prompts;
+        this.promptsPerStep = promptsPerStep;
         this.limit = limit;
     }
 
@@ -71,30 +71,30 @@ final class CompletionFiles {
 
     /** Adds a prompt with its completions. Duplicates are allowed. */
     void add(AnsweredPrompt prompt) {
-        NavigableMap<Long, AnsweredPrompt> step = waiting.computeIfAbsent(prompt.step(), number -> new TreeMap<>());
+        NavigableMap<Long, AnsweredPrompt> step = pending.computeIfAbsent(prompt.step(), number -> new TreeMap<>());
         step.put(prompt.sample(), prompt);
-        if (step.size() == prompts) {
+        if (step.size() == promptsPerStep) {
             write(prompt.step());
         }
-        while (waiting.size() > UNDER_WAY) {
+        while (pending.size() > MAX_PENDING_STEPS) {
             // some of the oldest step's prompts were lost in transit
-            write(waiting.firstKey());
+            write(pending.firstKey());
         }
     }
 
     private void write(long step) {
         StringBuilder lines = new StringBuilder();
-        waiting.remove(step).values().forEach(prompt -> lines(prompt, lines));
+        pending.remove(step).values().forEach(prompt -> lines(prompt, lines));
         try {
             DirectoryStore store = new DirectoryStore(dir);
             new AtomicPublish(store).file("", name(step), lines.toString().getBytes(StandardCharsets.UTF_8));
             for (long dropped : KeptCompletions.dropped(steps(dir), limit)) {
                 store.delete(name(dropped));
             }
-            refused = false;
+            writeFailing = false;
         } catch (IOException e) {
-            if (!refused) {
-                refused = true;
+            if (!writeFailing) {
+                writeFailing = true;
                 LOG.warn("the answers of step {} are not kept: {}", step, e.toString());
             }
         }
@@ -116,10 +116,10 @@ final class CompletionFiles {
     /**
      * Writes the incomplete steps.
      *
-     * @param done the run's last recorded step; later steps are discarded, because they will be generated again
+     * @param lastStep the run's last recorded step; later steps are discarded, because they will be generated again
      */
-    void close(long done) {
-        List.copyOf(waiting.headMap(done, true).keySet()).forEach(this::write);
-        waiting.clear();
+    void close(long lastStep) {
+        List.copyOf(pending.headMap(lastStep, true).keySet()).forEach(this::write);
+        pending.clear();
     }
 }

@@ -38,13 +38,13 @@ public record Completions(long step, Map<String, Integer> counts, List<Answer> s
     /**
      * Reads one step's completions. Blocks on disk I/O.
      *
-     * @param wanted selects the newest stored step at or before this one; 0 selects the newest of all
+     * @param requestedStep selects the newest stored step at or before this one; 0 selects the newest of all
      * @param verdict the verdict to filter by, or empty for all
-     * @param most the maximum number of completions to return
+     * @param limit the maximum number of completions to return
      */
-    public static Completions read(Path dir, long wanted, String verdict, int most) throws IOException {
+    public static Completions read(Path dir, long requestedStep, String verdict, int limit) throws IOException {
         NavigableSet<Long> steps = CompletionFiles.steps(dir).navigableKeySet();
-        Long step = wanted == 0 ? (steps.isEmpty() ? null : steps.last()) : steps.floor(wanted);
+        Long step = requestedStep == 0 ? (steps.isEmpty() ? null : steps.last()) : steps.floor(requestedStep);
         if (step == null) {
             return NONE;
         }
@@ -54,7 +54,7 @@ public record Completions(long step, Map<String, Integer> counts, List<Answer> s
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 Answer answer = answer(JSON.readTree(line));
                 counts.merge(answer.verdict, 1, Integer::sum);
-                if (shown.size() < most && (verdict.isEmpty() || verdict.equals(answer.verdict))) {
+                if (shown.size() < limit && (verdict.isEmpty() || verdict.equals(answer.verdict))) {
                     shown.add(answer);
                 }
             }

@@ -10,7 +10,7 @@ public interface Copies {
         }
 
         @Override
-        public boolean have(long change, boolean all) {
+        public boolean have(long version, boolean includeSubfolders) {
             return true;
         }
     };
@@ -21,7 +21,7 @@ public interface Copies {
     /**
      * Whether all in-sync replicas have that version. Lagging replicas are ignored.
      *
-     * @param all whether to include checkpoints and the other subfolders of the run
+     * @param includeSubfolders whether to include checkpoints and the other subfolders of the run
      */
-    boolean have(long change, boolean all);
+    boolean have(long version, boolean includeSubfolders);
 }

@@ -20,15 +20,15 @@ final class CopyGate {
     }
 
     /** Runs the action once the files' current state is replicated, or immediately if there are no replicas. */
-    void copied(boolean all, Runnable then) {
-        waiting.add(new Waiting(copies.changed(), all, then));
-        look();
+    void whenReplicated(boolean includeSubfolders, Runnable action) {
+        waiting.add(new Waiting(copies.changed(), includeSubfolders, action));
+        poll();
     }
 
     /** Runs, in order, the actions whose version has been replicated. */
-    void look() {
+    void poll() {
         List<Waiting> due = new ArrayList<>();
-        waiting.removeIf(each -> copies.have(each.change(), each.all()) && due.add(each));
-        due.forEach(each -> each.then().run());
+        waiting.removeIf(entry -> copies.have(entry.change(), entry.all()) && due.add(entry));
+        due.forEach(entry -> entry.then().run());
     }
 }

@@ -129,9 +129,9 @@ final class DataRecordText {
                 : new DataPlace(number(node, "after_step"), number(node, "generation"));
     }
 
-    private static List<ListedShard> shards(JsonNode of) {
+    private static List<ListedShard> shards(JsonNode parent) {
         List<ListedShard> shards = new ArrayList<>();
-        for (JsonNode shard : list(of, "shards")) {
+        for (JsonNode shard : list(parent, "shards")) {
             shards.add(new ListedShard(
                     shard.path("name").asText(),
                     new ShardEntry(shard.path("sha256").asText(), number(shard, "blocks"))));
@@ -153,8 +153,8 @@ final class DataRecordText {
         return node.path(key).longValue();
     }
 
-    private static InvalidShard damaged(Path file, String why, Throwable cause) {
+    private static InvalidShard damaged(Path file, String problem, Throwable cause) {
         return new InvalidShard(
-                file + ": " + why + "; this file lists the run's shards and was edited or damaged: restore it", cause);
+                file + ": " + problem + "; this file lists the run's shards and was edited or damaged: restore it", cause);
     }
 }

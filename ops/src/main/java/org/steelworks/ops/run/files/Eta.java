@@ -12,14 +12,14 @@ public final class Eta {
     private long steps;
 
     /** Records a step's duration. */
-    public void took(double seconds) {
+    public void recordStep(double seconds) {
         steps++;
         meanSeconds += Math.max(WEIGHT, 1.0 / steps) * (seconds - meanSeconds);
     }
 
-    /** Seconds for {@code more} steps; NaN before the first step. */
-    public double left(long more) {
-        return steps == 0 ? Double.NaN : meanSeconds * more;
+    /** Seconds for {@code remainingSteps} steps; NaN before the first step. */
+    public double secondsLeft(long remainingSteps) {
+        return steps == 0 ? Double.NaN : meanSeconds * remainingSteps;
     }
 
     /**
@@ -29,12 +29,12 @@ public final class Eta {
         if (Double.isNaN(seconds)) {
             return "-:--";
         }
-        long whole = Math.round(seconds);
-        if (whole >= 2 * DAY) {
-            return whole / DAY + " d " + whole % DAY / 3600 + " h";
+        long rounded = Math.round(seconds);
+        if (rounded >= 2 * DAY) {
+            return rounded / DAY + " d " + rounded % DAY / 3600 + " h";
         }
-        return whole >= 3600
-                ? String.format("%d:%02d:%02d", whole / 3600, whole / 60 % 60, whole % 60)
-                : String.format("%d:%02d", whole / 60, whole % 60);
+        return rounded >= 3600
+                ? String.format("%d:%02d:%02d", rounded / 3600, rounded / 60 % 60, rounded % 60)
+                : String.format("%d:%02d", rounded / 60, rounded % 60);
     }
 }

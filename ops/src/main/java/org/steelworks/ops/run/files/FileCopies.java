@@ -15,16 +15,16 @@ public final class FileCopies {
 
     /** Copies files that are never written again. A hard link does that at no cost, where the file system allows one. */
     public static void link(Path from, Path to) throws IOException {
-        tree(from, to, file -> true);
+        linkTree(from, to, file -> true);
     }
 
     /** Links the files of a folder that describe a model or its prompt. */
     public static void linkModel(Path from, Path to) throws IOException {
-        tree(from, to, FileCopies::isOfModel);
+        linkTree(from, to, FileCopies::isModelFile);
     }
 
     /** Whether a file belongs in the copy of a model. Weights in other formats do not. */
-    static boolean isOfModel(Path file) {
+    static boolean isModelFile(Path file) {
         String name = file.getFileName().toString();
         return Files.isRegularFile(file)
                 && (name.matches(".*\\.(safetensors|json|txt|jinja|model)")
@@ -32,20 +32,20 @@ public final class FileCopies {
                         || ModelLicence.isLicenceFile(name));
     }
 
-    private static void tree(Path from, Path to, Predicate<Path> wanted) throws IOException {
+    private static void linkTree(Path from, Path to, Predicate<Path> filter) throws IOException {
         Files.createDirectories(to);
-        for (Path entry : Disk.list(from, wanted)) {
+        for (Path entry : Disk.list(from, filter)) {
             Path copy = to.resolve(entry.getFileName().toString());
             if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
-                tree(entry, copy, wanted);
-            } else if (!linked(entry.toRealPath(), copy)) {
+                linkTree(entry, copy, filter);
+            } else if (!tryLink(entry.toRealPath(), copy)) {
                 Disk.sync(Files.copy(entry, copy));
             }
         }
         Disk.sync(to);
     }
 
-    static boolean linked(Path file, Path link) {
+    static boolean tryLink(Path file, Path link) {
         try {
             Files.createLink(link, file);
             return true;

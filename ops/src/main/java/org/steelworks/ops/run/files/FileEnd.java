@@ -16,15 +16,15 @@ public final class FileEnd {
     /**
      * Returns the last lines, of which the first and the last may be incomplete. Empty if the file does not exist.
      *
-     * @param most the maximum number of bytes to read
+     * @param maxBytes the maximum number of bytes to read
      */
-    public static List<String> lines(Path file, int most) throws IOException {
+    public static List<String> lines(Path file, int maxBytes) throws IOException {
         if (!Files.isRegularFile(file)) {
             return List.of();
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            long from = Math.max(0, channel.size() - most);
-            byte[] bytes = Channels.newInputStream(channel.position(from)).readNBytes(most);
+            long from = Math.max(0, channel.size() - maxBytes);
+            byte[] bytes = Channels.newInputStream(channel.position(from)).readNBytes(maxBytes);
             return new String(bytes, StandardCharsets.UTF_8).lines().toList();
         }
     }

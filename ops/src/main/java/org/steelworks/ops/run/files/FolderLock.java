@@ -26,10 +26,10 @@ public final class FolderLock implements Closeable {
     /** The lock file's name in the run folder. */
     public static final String FILE = "run.lock";
 
-    private static final long TRY_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long RETRY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final int FENCE_BYTES = 64;
     /** The files that this process has locked or is trying to lock. */
-    private static final Set<Path> OURS = ConcurrentHashMap.newKeySet();
+    private static final Set<Path> LOCKED_FILES = ConcurrentHashMap.newKeySet();
 
     private final FileChannel channel;
     private final FileLock lock;
@@ -48,18 +48,18 @@ public final class FolderLock implements Closeable {
      *
      * @throws IOException if the folder stays locked, or has a newer fencing number
      */
-    static FolderLock take(Path dir, long fence, long waitNs) throws IOException {
-        String refusal =
+    static FolderLock acquire(Path dir, long fence, long waitNs) throws IOException {
+        String lockedMessage =
                 dir.resolve(FILE) + " is locked: another coordinator is using this folder. Stop it first, or give the"
                         + " run another folder";
-        FolderLock taken = open(dir, fence, waitNs, refusal);
+        FolderLock acquired = open(dir, fence, waitNs, lockedMessage);
         try {
-            taken.check();
-            taken.channel.write(ByteBuffer.wrap(String.format("%020d%n", fence).getBytes(StandardCharsets.UTF_8)), 0);
-            taken.channel.force(true);
-            return taken;
+            acquired.check();
+            acquired.channel.write(ByteBuffer.wrap(String.format("%020d%n", fence).getBytes(StandardCharsets.UTF_8)), 0);
+            acquired.channel.force(true);
+            return acquired;
         } catch (IOException | RuntimeException e) {
-            taken.close();
+            acquired.close();
             throw e;
         }
     }
@@ -75,38 +75,38 @@ public final class FolderLock implements Closeable {
 
     /** Like {@link #borrow(Path)}, but waits up to {@code waitNs} for the lock. */
     public static FolderLock borrow(Path dir, long waitNs) throws IOException {
-        String refusal =
+        String lockedMessage =
                 dir + " has a run that is active or starting: use its cluster (steel data add ID, steel data mix"
                         + " ID), or stop it first";
-        return open(dir, Long.MAX_VALUE, waitNs, refusal);
+        return open(dir, Long.MAX_VALUE, waitNs, lockedMessage);
     }
 
     /** The folders that this process has locked or is trying to lock. */
     public static List<Path> held() {
-        return OURS.stream().map(Path::getParent).toList();
+        return LOCKED_FILES.stream().map(Path::getParent).toList();
     }
 
     /** Whether any live process, including this one, holds the lock. Needs no write permission. */
-    public static boolean isTaken(Path dir) throws IOException {
+    public static boolean isLocked(Path dir) throws IOException {
         Path file = dir.toRealPath().resolve(FILE);
         if (!Files.exists(file)) {
             return false;
         }
-        if (!OURS.add(file)) {
+        if (!LOCKED_FILES.add(file)) {
             return true;
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             return channel.tryLock(0, Long.MAX_VALUE, true) == null;
         } finally {
-            OURS.remove(file);
+            LOCKED_FILES.remove(file);
         }
     }
 
-    private static FolderLock open(Path dir, long fence, long waitNs, String refusal) throws IOException {
+    private static FolderLock open(Path dir, long fence, long waitNs, String lockedMessage) throws IOException {
         long deadline = System.nanoTime() + waitNs;
         Path file = dir.toRealPath().resolve(FILE);
-        while (!OURS.add(file)) {
-            pause(deadline, refusal);
+        while (!LOCKED_FILES.add(file)) {
+            pause(deadline, lockedMessage);
         }
         FileChannel channel = null;
         try {
@@ -114,7 +114,7 @@ public final class FolderLock implements Closeable {
                     file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
             FileLock lock = channel.tryLock();
             while (lock == null) {
-                pause(deadline, refusal);
+                pause(deadline, lockedMessage);
                 lock = channel.tryLock();
             }
             return new FolderLock(channel, lock, file, fence);
@@ -122,16 +122,16 @@ public final class FolderLock implements Closeable {
             if (channel != null) {
                 channel.close();
             }
-            OURS.remove(file);
+            LOCKED_FILES.remove(file);
             throw e;
         }
     }
 
-    private static void pause(long deadline, String refusal) throws IOException {
+    private static void pause(long deadline, String lockedMessage) throws IOException {
         if (System.nanoTime() - deadline >= 0) {
-            throw new IOException(refusal);
+            throw new IOException(lockedMessage);
         }
-        LockSupport.parkNanos(TRY_AGAIN_NS);
+        LockSupport.parkNanos(RETRY_INTERVAL_NS);
     }
 
     /**
@@ -154,7 +154,7 @@ public final class FolderLock implements Closeable {
         try (channel) {
             lock.release();
         } finally {
-            OURS.remove(file);
+            LOCKED_FILES.remove(file);
         }
     }
 }

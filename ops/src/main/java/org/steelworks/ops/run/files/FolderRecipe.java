@@ -70,10 +70,10 @@ public final class FolderRecipe {
     }
 
     /** Compares the settings, using the newest chapter's thread count instead of the recorded recipe's. */
-    public static String refusal(Path dir, RunThreads present, String resolved, RecipeReader recipes)
+    public static String refusal(Path dir, RunThreads threads, String resolved, RecipeReader recipes)
             throws IOException {
         String recorded = recorded(dir);
-        return refusal(dir, present == null ? recorded : RunThreads.in(recorded, present.present()), resolved, recipes);
+        return refusal(dir, threads == null ? recorded : RunThreads.withThreads(recorded, threads.present()), resolved, recipes);
     }
 
     private static String refusal(Path dir, String recorded, String resolved, RecipeReader recipes) throws IOException {
@@ -161,9 +161,9 @@ public final class FolderRecipe {
         if (recorded.isEmpty()) {
             return List.of();
         }
-        FixedRecipeKeys own = recipes.fixedKeys(resolved, RunFolder.RECIPE, dir);
+        FixedRecipeKeys submitted = recipes.fixedKeys(resolved, RunFolder.RECIPE, dir);
         try {
-            return own.differences(recipes.fixedKeys(recorded, RunFolder.RECIPE, dir));
+            return submitted.differences(recipes.fixedKeys(recorded, RunFolder.RECIPE, dir));
         } catch (RecipeException e) {
             return List.of("the recipe recorded there cannot be read (" + e.getMessage() + ")");
         }

@@ -38,21 +38,21 @@ final class FolderRule {
         if (same) {
             return null;
         }
-        String what = differences.isEmpty()
+        String cause = differences.isEmpty()
                 ? "the settings are the same, so the shards or the model's files have changed"
                 : String.join("; ", differences);
         String digests = digest == null
                 ? ""
-                : ". Recipe digest there " + shown(found.digest()) + ", here " + shown(digest)
+                : ". Recipe digest there " + abbreviate(found.digest()) + ", here " + abbreviate(digest)
                         + " (it covers model, data and training settings, not workers, checkpoints or"
                         + " file locations)";
         return found.folder() + " holds " + found.steps() + " steps and " + found.checkpointFolder() + " "
-                + found.checkpoints() + " checkpoints of another recipe: " + what + digests
+                + found.checkpoints() + " checkpoints of another recipe: " + cause + digests
                 + ". Nothing was written. Give the run another folder, or resume with the recipe recorded in "
                 + found.folder() + "/" + RunFolder.RECIPE;
     }
 
-    private static String shown(String digest) {
+    private static String abbreviate(String digest) {
         return digest == null ? "not recorded" : digest.substring(0, Math.min(SHOWN_DIGITS, digest.length()));
     }
 }

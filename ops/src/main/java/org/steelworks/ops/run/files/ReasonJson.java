@@ -65,7 +65,7 @@ public final class ReasonJson {
 
     private static List<Reason> all(JsonNode array) {
         List<Reason> reasons = new ArrayList<>();
-        array.forEach(one -> reasons.add(one.isObject() ? parts(one, "") : Reason.plain(one.asText())));
+        array.forEach(element -> reasons.add(element.isObject() ? parts(element, "") : Reason.plain(element.asText())));
         return reasons;
     }
 

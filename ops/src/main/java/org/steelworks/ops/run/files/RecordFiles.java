@@ -54,17 +54,17 @@ final class RecordFiles implements Closeable {
     private final StepLedgerFile ledger;
     private final JsonLinesFile metrics;
     private final EventFile events;
-    private final Deque<Waiting> waiting = new ArrayDeque<>();
-    private int unforced;
+    private final Deque<Waiting> pending = new ArrayDeque<>();
+    private int unsynced;
     private long oldestNs;
-    private Reason refusal = Reason.NONE;
+    private Reason writeError = Reason.NONE;
     private RunProgress newest;
     private long reached;
     private long reachedDurable;
     /** The last metrics step that the current chapter supersedes, until a metrics line has recorded it; otherwise 0. */
     private long supersededTo;
 
-    private String differs;
+    private String mismatch;
 
     private RecordFiles(
             RunFolder folder,
@@ -91,7 +91,7 @@ final class RecordFiles implements Closeable {
         EventFile events = EventFile.openAtBookmark(folder.dir());
         RecordFiles files = new RecordFiles(folder, lock, clock, nanoTime, ledger, metrics, events);
         files.followChapter();
-        files.stepBackTo(files.recorded());
+        files.rewindTo(files.recorded());
         return files;
     }
 
@@ -113,12 +113,12 @@ final class RecordFiles implements Closeable {
      */
     void begin(Chapter chapter) throws IOException {
         flush();
-        waiting.clear();
+        pending.clear();
         ledger.begin(chapter);
         followChapter();
         newest = null;
-        differs = null;
-        stepBackTo(chapter.step());
+        mismatch = null;
+        rewindTo(chapter.step());
     }
 
     /**
@@ -129,7 +129,7 @@ final class RecordFiles implements Closeable {
         Chapter chapter = ledger.chapter();
         if (metrics.chapter() < chapter.number()) {
             supersededTo = Math.max(supersededTo, metrics.lastStep());
-            metrics.begin(chapter.number(), chapter.step());
+            metrics.beginChapter(chapter.number(), chapter.step());
         }
     }
 
@@ -160,17 +160,17 @@ final class RecordFiles implements Closeable {
     }
 
     /** Last step that the ledger has. */
-    long inLedger() {
+    long lastLedgerStep() {
         return ledger.lastStep();
     }
 
     /** The last durable step of the current execution. It is lower than {@link #recorded} during a replay. */
     long reached() {
-        return unforced == 0 ? reached : Math.min(reached, reachedDurable);
+        return unsynced == 0 ? reached : Math.min(reached, reachedDurable);
     }
 
     /** Rewinds to {@code step}. Later steps in the ledger will be replayed. */
-    void stepBackTo(long step) {
+    void rewindTo(long step) {
         reached = step;
         reachedDurable = step;
     }
@@ -178,22 +178,22 @@ final class RecordFiles implements Closeable {
     /**
      * Describes a replayed step that does not match the ledger, or returns null. The run must stop after a mismatch.
      */
-    String differs() {
-        return differs;
+    String mismatch() {
+        return mismatch;
     }
 
     /** The write error that keeps steps and events queued, or an empty reason if writes succeed. */
-    Reason waitingBecause() {
-        return refusal;
+    Reason writeError() {
+        return writeError;
     }
 
     /** Writes a step, or queues it if the write fails. */
     void add(Waiting step) throws IOException {
-        if (waiting.size() >= MAX_WAITING) {
+        if (pending.size() >= MAX_WAITING) {
             throw new IOException(
                     "writing to disk failed for " + MAX_WAITING + " steps in a row: free space, then resume the run");
         }
-        waiting.add(step);
+        pending.add(step);
         write();
     }
 
@@ -204,7 +204,7 @@ final class RecordFiles implements Closeable {
 
     /** Whether a group commit is due. */
     FlushSchedule.Decision due(FlushSchedule schedule) {
-        int count = unforced + waiting.size() + events.waiting();
+        int count = unsynced + pending.size() + events.waiting();
         return schedule.decide(count, count == 0 ? 0 : nanoTime.getAsLong() - oldestNs);
     }
 
@@ -217,42 +217,42 @@ final class RecordFiles implements Closeable {
         write();
         lock.check();
         oldestNs = nanoTime.getAsLong();
-        if (unforced > 0) {
+        if (unsynced > 0) {
             ledger.sync();
             metrics.sync();
             events.sync();
-            unforced = 0;
+            unsynced = 0;
             reachedDurable = reached;
         }
     }
 
     private void write() {
-        if (unforced == 0 && waiting.size() + events.waiting() == 1) {
+        if (unsynced == 0 && pending.size() + events.waiting() == 1) {
             oldestNs = nanoTime.getAsLong();
         }
         try {
-            while (differs == null && !waiting.isEmpty()) {
-                writeStep(waiting.peekFirst());
-                waiting.removeFirst();
-                unforced++;
+            while (mismatch == null && !pending.isEmpty()) {
+                writeStep(pending.peekFirst());
+                pending.removeFirst();
+                unsynced++;
             }
             while (events.waiting() > 0) {
                 events.writeNext();
-                unforced++;
+                unsynced++;
             }
-            refusal = Reason.NONE;
+            writeError = Reason.NONE;
         } catch (IOException e) {
-            if (refusal.isEmpty()) {
+            if (writeError.isEmpty()) {
                 LOG.error("steps and events cannot be written to disk and stay queued: {}", e.getMessage());
             }
-            refusal = ReasonCode.FILES_REFUSED.of(e.getMessage());
+            writeError = ReasonCode.FILES_REFUSED.of(e.getMessage());
         }
     }
 
     private void writeStep(Waiting step) throws IOException {
         Decision decision = step.decision();
         if (ledger.record(lines.record(decision)) instanceof StepLedgerFile.Differs found) {
-            differs = found.reason();
+            mismatch = found.reason();
             return;
         }
         ObjectNode line = lines.metrics(step, chapter(), supersededTo);
@@ -275,8 +275,8 @@ final class RecordFiles implements Closeable {
 
     /** The outcome for a caller that waits for {@code step}, or null if the step is not durable yet. */
     RunPorts.Outcome outcome(long step) {
-        if (differs != null) {
-            return new RunPorts.Differs(differs);
+        if (mismatch != null) {
+            return new RunPorts.Differs(mismatch);
         }
         boolean durable = newest != null && newest.step() >= step && reached() >= step;
         return durable ? new RunPorts.Durable(newest) : null;

@@ -90,10 +90,10 @@ public final class RunDataFile {
      * @throws IOException if the data changed in the meantime, or the write fails
      */
     void begin() throws IOException {
-        DataRecord present = read(dir);
-        if (present == null) {
+        DataRecord stored = read(dir);
+        if (stored == null) {
             write(record);
-        } else if (!present.equals(record)) {
+        } else if (!stored.equals(record)) {
             throw new IOException("the data were changed in " + dir.resolve(FILE)
                     + " while the run was starting; no step was trained without that change: resume the run");
         }
@@ -105,63 +105,63 @@ public final class RunDataFile {
         if (refusal != null) {
             throw new InvalidShard(refusal);
         }
-        keep(addition);
+        append(addition);
     }
 
     /**
      * Stores new mixture weights, which are pending until they are assigned a position.
      *
-     * @param named the weights by set index; omitted sets keep their latest weights
+     * @param newWeights the weights by set index; omitted sets keep their latest weights
      * @throws InvalidMixture if the weights are invalid for the run
      */
-    MixtureChange mix(Map<Integer, Double> named) throws IOException {
+    MixtureChange mix(Map<Integer, Double> newWeights) throws IOException {
         try {
-            MixtureChange change = record.mixed(named, weights);
+            MixtureChange change = record.changeWeights(newWeights, weights);
             String refusal = record.refusal(change, weights, globalBatch);
             if (refusal != null) {
                 throw new InvalidMixture(refusal);
             }
-            keep(change);
+            append(change);
             return change;
         } catch (IllegalArgumentException e) {
             throw new InvalidMixture(e.getMessage(), e);
         }
     }
 
-    private void keep(DataChange change) throws IOException {
-        DataRecord longer = record.with(change);
-        write(longer);
-        record = longer;
+    private void append(DataChange change) throws IOException {
+        DataRecord updated = record.with(change);
+        write(updated);
+        record = updated;
     }
 
     /**
      * Assigns a position to the pending changes.
      *
-     * @param place the earliest position, which may follow steps that are not in the ledger yet
+     * @param earliest the earliest position, which may follow steps that are not in the ledger yet
      * @param recorded the last step in the step ledger
      * @return a description of the changes to the data ledger
      */
-    DataEffect place(DataPlace place, long recorded) throws IOException {
-        if (!record.waits()) {
+    DataEffect place(DataPlace earliest, long recorded) throws IOException {
+        if (!record.hasPending()) {
             return new DataEffect("", "");
         }
-        long step = Math.max(Math.max(place.step(), recorded), record.place().step());
-        DataPlace found = new DataPlace(step, place.generation());
-        List<DataRecord.Effect> effects = record.effects(found, weights, globalBatch);
-        DataRecord placed = record.placed(found);
-        DataLedger longer = placed.ledger(weights, globalBatch);
+        long step = Math.max(Math.max(earliest.step(), recorded), record.place().step());
+        DataPlace assigned = new DataPlace(step, earliest.generation());
+        List<DataRecord.Effect> effects = record.effects(assigned, weights, globalBatch);
+        DataRecord placed = record.scheduledAt(assigned);
+        DataLedger updated = placed.ledger(weights, globalBatch);
         write(placed);
         record = placed;
-        ledger = longer;
-        return new DataEffect(said(effects, Addition.class, step), said(effects, MixtureChange.class, step));
+        ledger = updated;
+        return new DataEffect(describe(effects, Addition.class, step), describe(effects, MixtureChange.class, step));
     }
 
-    private static String said(List<DataRecord.Effect> effects, Class<? extends DataChange> kind, long step) {
-        String all = effects.stream()
+    private static String describe(List<DataRecord.Effect> effects, Class<? extends DataChange> kind, long step) {
+        String description = effects.stream()
                 .filter(effect -> kind.isInstance(effect.change()))
-                .map(DataRecord.Effect::said)
+                .map(DataRecord.Effect::description)
                 .collect(Collectors.joining("; "));
-        return all.isEmpty() ? "" : "from step " + (step + 1) + " on: " + all;
+        return description.isEmpty() ? "" : "from step " + (step + 1) + " on: " + description;
     }
 
     /**
@@ -172,7 +172,7 @@ public final class RunDataFile {
      */
     public void addToStopped(Addition addition) throws IOException {
         try (FolderLock lock = FolderLock.borrow(dir)) {
-            readAgain();
+            reload();
             add(addition);
         }
     }
@@ -183,18 +183,18 @@ public final class RunDataFile {
      * @throws InvalidMixture if the weights are invalid for the run
      * @throws IOException if a run is using the folder, or the write fails
      */
-    public MixtureChange mixStopped(Map<Integer, Double> named) throws IOException {
+    public MixtureChange mixStopped(Map<Integer, Double> newWeights) throws IOException {
         try (FolderLock lock = FolderLock.borrow(dir)) {
-            readAgain();
-            return mix(named);
+            reload();
+            return mix(newWeights);
         }
     }
 
-    private void readAgain() throws IOException {
-        DataRecord present = read(dir);
-        if (present != null) {
-            record = present;
-            ledger = present.ledger(weights, globalBatch);
+    private void reload() throws IOException {
+        DataRecord stored = read(dir);
+        if (stored != null) {
+            record = stored;
+            ledger = stored.ledger(weights, globalBatch);
         }
     }
 

@@ -19,19 +19,19 @@ public final class RunEnd {
     private RunEnd() {}
 
     /** Returns a clause on why the run has ended, or empty if it is training or about to. */
-    public static Optional<String> why(Path run, Instant now) throws IOException {
-        Instant heard = Instant.EPOCH;
+    public static Optional<String> reason(Path run, Instant now) throws IOException {
+        Instant lastActivity = Instant.EPOCH;
         for (String file : List.of(RunFolder.RECIPE, EventFile.FILE, RecordFiles.METRICS)) {
             if (Files.exists(run.resolve(file))) {
-                Instant written = Files.getLastModifiedTime(run.resolve(file)).toInstant();
-                heard = written.isAfter(heard) ? written : heard;
+                Instant modified = Files.getLastModifiedTime(run.resolve(file)).toInstant();
+                lastActivity = modified.isAfter(lastActivity) ? modified : lastActivity;
             }
         }
         JsonNode last = lastEvent(run.resolve(EventFile.FILE));
-        Duration silence = Duration.between(heard, now);
+        Duration idleTime = Duration.between(lastActivity, now);
         // checked only after long inactivity, because the check briefly holds the lock
-        boolean alive = silence.compareTo(RunEndRule.SILENCE) >= 0 && FolderLock.isTaken(run);
-        return RunEndRule.why(last.path("type").asText(), ReasonJson.read(last), alive ? Duration.ZERO : silence);
+        boolean alive = idleTime.compareTo(RunEndRule.IDLE_TIMEOUT) >= 0 && FolderLock.isLocked(run);
+        return RunEndRule.endReason(last.path("type").asText(), ReasonJson.read(last), alive ? Duration.ZERO : idleTime);
     }
 
     private static JsonNode lastEvent(Path file) throws IOException {

@@ -8,7 +8,7 @@ import org.steelworks.core.reason.ReasonCode;
 /** Decides from the files in its folder whether a run has ended. */
 final class RunEndRule {
     /** A run without a coordinator counts as ended after this long. */
-    static final Duration SILENCE = Duration.ofMinutes(10);
+    static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
 
     private RunEndRule() {}
 
@@ -17,16 +17,16 @@ final class RunEndRule {
      *
      * @param type the type of its last event, or empty
      * @param reason that event's reason
-     * @param silence the time since its last step or event, or zero if a coordinator holds its folder
+     * @param idleTime the time since its last step or event, or zero if a coordinator holds its folder
      */
-    static Optional<String> why(String type, Reason reason, Duration silence) {
+    static Optional<String> endReason(String type, Reason reason, Duration idleTime) {
         boolean suspended = reason.is(ReasonCode.SUSPENDED);
         if (type.equals("failed") || (type.equals("ended") && !suspended)) {
             return Optional.of(reason.english());
         }
-        return silence.compareTo(SILENCE) < 0
+        return idleTime.compareTo(IDLE_TIMEOUT) < 0
                 ? Optional.empty()
                 : Optional.of((suspended ? "its node shut down" : "it was interrupted") + ", and for "
-                        + SILENCE.toMinutes() + " minutes nobody has resumed it");
+                        + IDLE_TIMEOUT.toMinutes() + " minutes nobody has resumed it");
     }
 }

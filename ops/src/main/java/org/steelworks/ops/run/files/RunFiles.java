@@ -79,7 +79,7 @@ public final class RunFiles implements RunPorts {
     private final Consumer<RunNews> watcher;
     private final Duration lockWait;
     private final FlushSchedule schedule;
-    private final ScheduledExecutorService thread;
+    private final ScheduledExecutorService executor;
     private final CheckpointCatalog catalog;
     private final CheckpointPublisher publisher;
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
@@ -101,13 +101,13 @@ public final class RunFiles implements RunPorts {
     private boolean runFailed;
     private RecordFiles files;
     /** Events received before the files were open. */
-    private final List<RunNotice> early = new ArrayList<>();
+    private final List<RunNotice> earlyEvents = new ArrayList<>();
 
     /** The opening steps of the chapters, whose checkpoints a replay needs. Any thread may read this. */
     private volatile List<Long> chapterStarts = List.of();
 
-    private Throwable broken;
-    private Reason waitingTold = Reason.NONE;
+    private Throwable fatalError;
+    private Reason reportedWriteError = Reason.NONE;
     private int workers = 1;
     private long generation;
     private double peakFlops = Double.NaN;
@@ -155,7 +155,7 @@ public final class RunFiles implements RunPorts {
                 step -> folder.retention().isPermanent(step) || chapterStarts.contains(step) || shards.protects(step));
         this.catalog = publisher.catalog();
         this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
-        this.thread = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
+        this.executor = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
     }
 
     // ---- opening
@@ -173,15 +173,15 @@ public final class RunFiles implements RunPorts {
         return submit(() -> {
             Files.createDirectories(folder.dir());
             Files.createDirectories(folder.checkpoints());
-            FolderLock lock = FolderLock.take(folder.dir(), folder.fence(), lockWait.toNanos());
+            FolderLock lock = FolderLock.acquire(folder.dir(), folder.fence(), lockWait.toNanos());
             try {
                 files = RecordFiles.open(folder, lock, clock, nanoTime);
             } catch (IOException | RuntimeException e) {
                 lock.close();
                 throw e;
             }
-            early.forEach(files::add);
-            early.clear();
+            earlyEvents.forEach(files::add);
+            earlyEvents.clear();
             CheckpointFacts newest = newestValid();
             if (newest != null) {
                 requireSameData(newest);
@@ -191,21 +191,21 @@ public final class RunFiles implements RunPorts {
             folder.data().begin();
             shards.open(lock, files.recorded(), newest == null ? 0 : newest.step());
             new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
-            RunTokenizer.keep(folder);
-            StartCopy.keepConfig(folder.model(), folder.dir());
-            var unused = thread.scheduleWithFixedDelay(
+            RunTokenizer.ensureCopied(folder);
+            StartCopy.saveConfig(folder.model(), folder.dir());
+            var unused = executor.scheduleWithFixedDelay(
                     () -> run(this::flushWhenDue), GROUP_CHECK_MS, GROUP_CHECK_MS, TimeUnit.MILLISECONDS);
             opened.complete(Done.getInstance());
             if (replayed != null) {
                 long saved = newest == null ? 0 : newest.step();
-                files.stepBackTo(saved);
+                files.rewindTo(saved);
                 return new History(saved, saved, DataPlace.NONE, false, replayed, false, null);
             }
             return new History(
                     files.recorded(),
                     newest == null ? 0 : newest.step(),
                     folder.data().record().place(),
-                    folder.data().record().waits(),
+                    folder.data().record().hasPending(),
                     chapter(newest),
                     files.validationMissing(),
                     shards.doubt());
@@ -265,7 +265,7 @@ public final class RunFiles implements RunPorts {
                         String.join("; ", published.notes()));
                 run(() -> shards.stored(published.step()));
                 host.stored(published.step());
-                run(() -> gate.copied(true, () -> host.published(published.step())));
+                run(() -> gate.whenReplicated(true, () -> host.published(published.step())));
             } else if (answer instanceof CheckpointKeeper.Failed failed) {
                 host.publishFailed(failed.step(), failed.reason());
             }
@@ -284,7 +284,7 @@ public final class RunFiles implements RunPorts {
             peakFlops = peak;
             shards.generation();
             if (plan.base().source() != Base.Source.MEMBERS) {
-                files.stepBackTo(plan.base().step());
+                files.rewindTo(plan.base().step());
             }
         });
     }
@@ -292,12 +292,12 @@ public final class RunFiles implements RunPorts {
     @Override
     public CompletionStage<Outcome> record(List<StableStep> steps) {
         CompletableFuture<Outcome> done = new CompletableFuture<>();
-        boolean taken = run(() -> {
+        boolean accepted = run(() -> {
             waiters.add(new Waiter(steps.get(steps.size() - 1).step(), done));
             add(steps);
             flushWhenDue();
         });
-        if (!taken) {
+        if (!accepted) {
             done.completeExceptionally(new IOException("the files of run " + folder.run() + " are closed"));
         }
         return done;
@@ -305,7 +305,7 @@ public final class RunFiles implements RunPorts {
 
     private void add(List<StableStep> steps) throws IOException {
         // after a failover, training may continue without a search for a base
-        verdicts.forget();
+        verdicts.clear();
         for (StableStep step : steps) {
             files.add(new RecordFiles.Waiting(step, workers, generation, peakFlops));
         }
@@ -317,7 +317,7 @@ public final class RunFiles implements RunPorts {
      * @return a stage that fails if the shards are rejected or the write fails; the run then continues without them
      */
     public CompletionStage<Done> addData(Addition addition) {
-        return opened.thenCompose(done -> submitCopied(() -> {
+        return opened.thenCompose(done -> submitReplicated(() -> {
             files.requireOwner();
             folder.data().add(addition);
             return done;
@@ -327,13 +327,13 @@ public final class RunFiles implements RunPorts {
     /**
      * Stores new mixture weights as a pending change, like {@link #addData}.
      *
-     * @param named the weights by set index; omitted sets keep their latest weights
+     * @param weights the weights by set index; omitted sets keep their latest weights
      * @return a stage that fails if the weights are rejected or the write fails; the run then keeps its weights
      */
-    public CompletionStage<MixtureChange> mixData(Map<Integer, Double> named) {
-        return opened.thenCompose(done -> submitCopied(() -> {
+    public CompletionStage<MixtureChange> mixData(Map<Integer, Double> weights) {
+        return opened.thenCompose(done -> submitReplicated(() -> {
             files.requireOwner();
-            return folder.data().mix(named);
+            return folder.data().mix(weights);
         }));
     }
 
@@ -353,9 +353,9 @@ public final class RunFiles implements RunPorts {
 
     @Override
     public CompletionStage<DataEffect> placeData(DataPlace place) {
-        return submitCopied(() -> {
+        return submitReplicated(() -> {
             files.requireOwner();
-            return folder.data().place(place, files.inLedger());
+            return folder.data().place(place, files.lastLedgerStep());
         });
     }
 
@@ -387,7 +387,7 @@ public final class RunFiles implements RunPorts {
         runFailed |= notice.type() == RunNotice.Type.FAILED;
         watcher.accept(new RunNews.Noticed(folder.run(), clock.instant(), notice));
         if (files == null) {
-            early.add(notice);
+            earlyEvents.add(notice);
         } else {
             files.add(notice);
         }
@@ -395,19 +395,19 @@ public final class RunFiles implements RunPorts {
 
     private CompletionStage<Long> durableThrough(long step) {
         CompletableFuture<Long> done = new CompletableFuture<>();
-        boolean taken = run(() -> {
+        boolean accepted = run(() -> {
             gates.add(new Gate(step, done));
             flushNow();
         });
-        if (!taken) {
+        if (!accepted) {
             done.completeExceptionally(new IOException("the files of run " + folder.run() + " are closed"));
         }
         return done;
     }
 
     private void flushWhenDue() throws IOException {
-        gate.look();
-        if (files.differs() != null || files.due(schedule).due()) {
+        gate.poll();
+        if (files.mismatch() != null || files.due(schedule).due()) {
             flushNow();
         }
     }
@@ -415,33 +415,33 @@ public final class RunFiles implements RunPorts {
     private void flushNow() throws IOException {
         files.flush();
         shards.reached(files.reached());
-        tellWaiting();
+        reportWriteError();
         Outcome last = null;
-        for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
-            Waiter waiter = each.next();
+        for (Iterator<Waiter> iterator = waiters.iterator(); iterator.hasNext(); ) {
+            Waiter waiter = iterator.next();
             Outcome outcome = files.outcome(waiter.step());
             if (outcome != null) {
-                each.remove();
-                gate.copied(false, () -> waiter.done().complete(outcome));
+                iterator.remove();
+                gate.whenReplicated(false, () -> waiter.done().complete(outcome));
                 last = outcome;
             }
         }
         if (last instanceof Durable durable) {
             watcher.accept(new RunNews.Stepped(folder.run(), durable.progress()));
         }
-        for (Iterator<Gate> each = gates.iterator(); each.hasNext(); ) {
-            Gate gate = each.next();
+        for (Iterator<Gate> iterator = gates.iterator(); iterator.hasNext(); ) {
+            Gate gate = iterator.next();
             if (files.reached() >= gate.step()) {
-                each.remove();
+                iterator.remove();
                 gate.done().complete(files.reached());
             }
         }
     }
 
-    private void tellWaiting() {
-        if (host != null && !files.waitingBecause().equals(waitingTold)) {
-            waitingTold = files.waitingBecause();
-            host.waiting(waitingTold);
+    private void reportWriteError() {
+        if (host != null && !files.writeError().equals(reportedWriteError)) {
+            reportedWriteError = files.writeError();
+            host.waiting(reportedWriteError);
         }
     }
 
@@ -452,7 +452,7 @@ public final class RunFiles implements RunPorts {
         return submit(() -> {
             CheckpointCatalog.Recovery recovery =
                     catalog.recover(RecoveryRule.Wanted.of(folder.recipeDigest(), chapter), Long.MAX_VALUE, verdicts);
-            verdicts.forget();
+            verdicts.clear();
             CheckpointFolder checkpoint = recovery.checkpoint();
             if (checkpoint == null) {
                 return new FoundBase(recovery.lost() ? null : Base.initial(), recovery.reason());
@@ -464,28 +464,28 @@ public final class RunFiles implements RunPorts {
     }
 
     @Override
-    public CompletionStage<Chapter> beginChapter(Chapter present, Fingerprint fingerprint) {
-        return submitCopied(() -> {
+    public CompletionStage<Chapter> beginChapter(Chapter current, Fingerprint fingerprint) {
+        return submitReplicated(() -> {
             endChapter();
             CheckpointFacts opening = newestValid();
-            return begin(present.next(opening == null ? 0 : opening.step(), fingerprint));
+            return begin(current.next(opening == null ? 0 : opening.step(), fingerprint));
         });
     }
 
     @Override
-    public CompletionStage<Chapter> distrust(Chapter present, long trusted, String why) {
-        return submitCopied(() -> {
+    public CompletionStage<Chapter> rollBack(Chapter current, long trusted, String reason) {
+        return submitReplicated(() -> {
             endChapter();
             if (replayed != null) {
                 catalog.setAside(Math.max(trusted, replayed.step()));
-                throw new IOException("the replay starts again from a checkpoint: " + why);
+                throw new IOException("the replay starts again from a checkpoint: " + reason);
             }
             List<String> aside =
                     catalog.setAside(Math.max(trusted, folder.retention().forkStep()));
             CheckpointFacts opening = newestValid();
-            String all = aside.isEmpty() ? why : why + "; set aside: " + String.join(", ", aside);
+            String fullReason = aside.isEmpty() ? reason : reason + "; set aside: " + String.join(", ", aside);
             long step = opening == null ? 0 : opening.step();
-            return begin(new Chapter(present.number() + 1, step, present.fingerprint(), all));
+            return begin(new Chapter(current.number() + 1, step, current.fingerprint(), fullReason));
         });
     }
 
@@ -495,7 +495,7 @@ public final class RunFiles implements RunPorts {
      */
     private void endChapter() throws IOException {
         files.requireOwner();
-        setDoubtedAside();
+        setAsideSuspectCheckpoints();
         flushNow();
         waiters.clear();
         gates.forEach(gate ->
@@ -504,7 +504,7 @@ public final class RunFiles implements RunPorts {
     }
 
     /** Keeps resumes, forks and exports away from checkpoints that may come from a damaged shard. */
-    private void setDoubtedAside() throws IOException {
+    private void setAsideSuspectCheckpoints() throws IOException {
         Doubt doubt = shards.doubt();
         if (doubt != null) {
             files.requireOwner();
@@ -552,8 +552,8 @@ public final class RunFiles implements RunPorts {
         if (!closing) {
             closing = true;
             var unused = beforeClosing.get().whenComplete((done, failure) -> {
-                thread.execute(this::closeFiles);
-                thread.shutdown();
+                executor.execute(this::closeFiles);
+                executor.shutdown();
             });
         }
         return closed;
@@ -562,12 +562,12 @@ public final class RunFiles implements RunPorts {
     private void closeFiles() {
         try {
             if (files != null) {
-                if (broken == null) {
+                if (fatalError == null) {
                     flushNow();
                     completions.close(files.reached());
                     shards.saveProgress();
                     if (runFailed) {
-                        setDoubtedAside();
+                        setAsideSuspectCheckpoints();
                     }
                 }
                 files.close();
@@ -593,7 +593,7 @@ public final class RunFiles implements RunPorts {
      */
     private boolean run(Work work) {
         try {
-            thread.execute(() -> guarded(work));
+            executor.execute(() -> guarded(work));
             return true;
         } catch (RejectedExecutionException closedAlready) {
             return false;
@@ -601,16 +601,16 @@ public final class RunFiles implements RunPorts {
     }
 
     private void guarded(Work work) {
-        if (broken == null) {
+        if (fatalError == null) {
             try {
                 work.run();
             } catch (IOException | RuntimeException e) {
                 LOG.error("the files of run {} failed: {}", folder.run(), e.toString(), e);
-                broken = e;
+                fatalError = e;
             }
         }
-        if (broken != null) {
-            fail(broken);
+        if (fatalError != null) {
+            fail(fatalError);
         }
     }
 
@@ -625,10 +625,10 @@ public final class RunFiles implements RunPorts {
      * Runs work on the I/O thread, and completes once its changes are replicated, so that they survive the loss of this
      * machine.
      */
-    private <T> CompletionStage<T> submitCopied(Callable<T> work) {
+    private <T> CompletionStage<T> submitReplicated(Callable<T> work) {
         return submit(work).thenCompose(result -> {
             CompletableFuture<T> copied = new CompletableFuture<>();
-            if (!run(() -> gate.copied(false, () -> copied.complete(result)))) {
+            if (!run(() -> gate.whenReplicated(false, () -> copied.complete(result)))) {
                 copied.complete(result);
             }
             return copied;
@@ -638,7 +638,7 @@ public final class RunFiles implements RunPorts {
     private <T> CompletionStage<T> submit(Callable<T> work) {
         CompletableFuture<T> done = new CompletableFuture<>();
         try {
-            thread.execute(() -> {
+            executor.execute(() -> {
                 try {
                     done.complete(work.call());
                 } catch (Exception e) {

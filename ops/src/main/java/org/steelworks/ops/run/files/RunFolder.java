@@ -80,12 +80,12 @@ public record RunFolder(
      * form.
      */
     public static Path of(Path path) {
-        Path named = path.toAbsolutePath().normalize();
-        return Stream.iterate(named, Objects::nonNull, Path::getParent)
+        Path absolute = path.toAbsolutePath().normalize();
+        return Stream.iterate(absolute, Objects::nonNull, Path::getParent)
                 .limit(LEVELS)
                 .filter(folder -> Files.isRegularFile(folder.resolve(RECIPE)))
                 .findFirst()
-                .orElse(named);
+                .orElse(absolute);
     }
 
     /** Tokens of one step. */

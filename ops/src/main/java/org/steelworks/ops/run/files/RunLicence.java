@@ -57,7 +57,7 @@ public final class RunLicence {
     }
 
     /** Replaces the copy in a run's folder. An unknown licence leaves no copy. */
-    public static void keep(Optional<ModelLicence> licence, Path run) throws IOException {
+    public static void save(Optional<ModelLicence> licence, Path run) throws IOException {
         DirectoryStore store = new DirectoryStore(run);
         if (store.exists(FOLDER)) {
             store.delete(FOLDER);

@@ -31,17 +31,17 @@ public final class RunLog implements Consumer<RunNews> {
     public static final String FILE = "run.log";
 
     private static final Logger LOG = LoggerFactory.getLogger(RunLog.class);
-    private static final long STEP_MS = 1000;
+    private static final long STEP_INTERVAL_MS = 1000;
     private static final int MAX_WAITING = 10_000;
 
     private final Path file;
     private final Clock clock;
     private final Deque<ByteBuffer> waiting = new ArrayDeque<>();
-    private RunProgress held;
-    private long steppedMs = Long.MIN_VALUE / 2;
-    private long lost;
-    private boolean checked;
-    private boolean refused;
+    private RunProgress pendingStep;
+    private long lastStepMs = Long.MIN_VALUE / 2;
+    private long droppedLines;
+    private boolean tailChecked;
+    private boolean writeFailing;
 
     /** @param folder the run folder, which must exist when the first event arrives */
     public RunLog(Path folder, Clock clock) {
@@ -52,26 +52,26 @@ public final class RunLog implements Consumer<RunNews> {
     @Override
     public void accept(RunNews news) {
         if (news instanceof RunNews.Noticed noticed) {
-            writeHeld();
+            writePendingStep();
             line(notice(noticed.time(), noticed.notice()));
-        } else if (news instanceof RunNews.Told told) {
-            line(told(told));
+        } else if (news instanceof RunNews.Told jobEvent) {
+            line(jobEvent(jobEvent));
         } else if (news instanceof RunNews.Stepped stepped) {
-            held = stepped.progress();
+            pendingStep = stepped.progress();
             // abs, so that setting the clock back does not suspend step logging
-            if (Math.abs(clock.millis() - steppedMs) >= STEP_MS) {
-                writeHeld();
+            if (Math.abs(clock.millis() - lastStepMs) >= STEP_INTERVAL_MS) {
+                writePendingStep();
             }
         }
         write();
     }
 
     /** Writes the step that rate limiting held back, so that the last step before an event is always logged. */
-    private void writeHeld() {
-        if (held != null) {
-            steppedMs = clock.millis();
-            line(step(clock.instant(), held));
-            held = null;
+    private void writePendingStep() {
+        if (pendingStep != null) {
+            lastStepMs = clock.millis();
+            line(step(clock.instant(), pendingStep));
+            pendingStep = null;
         }
     }
 
@@ -95,12 +95,12 @@ public final class RunLog implements Consumer<RunNews> {
         return text.toString();
     }
 
-    private static String told(RunNews.Told told) {
-        StringBuilder text = start(told.time(), told.type());
-        if (!told.node().isEmpty()) {
-            text.append("  node ").append(told.node());
+    private static String jobEvent(RunNews.Told jobEvent) {
+        StringBuilder text = start(jobEvent.time(), jobEvent.type());
+        if (!jobEvent.node().isEmpty()) {
+            text.append("  node ").append(jobEvent.node());
         }
-        return text.append("  ").append(oneLine(told.cause().english())).toString();
+        return text.append("  ").append(oneLine(jobEvent.cause().english())).toString();
     }
 
     private static String oneLine(String sentence) {
@@ -129,12 +129,12 @@ public final class RunLog implements Consumer<RunNews> {
 
     private void line(String text) {
         if (waiting.size() >= MAX_WAITING) {
-            lost++;
+            droppedLines++;
             return;
         }
-        if (lost > 0) {
-            text = text + "  (" + lost + " lines before this one are missing: they could not be written to disk)";
-            lost = 0;
+        if (droppedLines > 0) {
+            text = text + "  (" + droppedLines + " lines before this one are missing: they could not be written to disk)";
+            droppedLines = 0;
         }
         waiting.add(ByteBuffer.wrap((text + "\n").getBytes(StandardCharsets.UTF_8)));
     }
@@ -151,18 +151,18 @@ public final class RunLog implements Consumer<RunNews> {
                 Disk.write(channel, waiting.peekFirst());
                 waiting.removeFirst();
             }
-            refused = false;
+            writeFailing = false;
         } catch (IOException e) {
-            if (!refused) {
+            if (!writeFailing) {
                 LOG.error("{} cannot be written; its lines stay queued: {}", file, e.toString(), e);
             }
-            refused = true;
+            writeFailing = true;
         }
     }
 
     /** Terminates a partial last line left by a crash. */
     private void endTornLine(FileChannel channel) throws IOException {
-        if (checked) {
+        if (tailChecked) {
             return;
         }
         long size = channel.size();
@@ -170,6 +170,6 @@ public final class RunLog implements Consumer<RunNews> {
         if (size > 0 && channel.read(last, size - 1) == 1 && last.get(0) != '\n') {
             channel.write(ByteBuffer.wrap(new byte[] {'\n'}));
         }
-        checked = true;
+        tailChecked = true;
     }
 }

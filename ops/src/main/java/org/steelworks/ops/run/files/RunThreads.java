@@ -27,14 +27,14 @@ public record RunThreads(int recorded, int present) {
         int recorded = Integer.parseInt(
                 recipes.fixedKeys(recipe, RunFolder.RECIPE, dir).values().get(FixedRecipeKeys.THREADS));
         Chapter newest = StepLedgerReader.chapter(new DirectoryStore(dir), "");
-        String said = newest.fingerprint() == null
+        String chapterThreads = newest.fingerprint() == null
                 ? null
                 : newest.fingerprint().items().get(DeviceFacts.THREADS);
-        return new RunThreads(recorded, said == null ? recorded : Integer.parseInt(said));
+        return new RunThreads(recorded, chapterThreads == null ? recorded : Integer.parseInt(chapterThreads));
     }
 
     /** The text of a resolved recipe with another number of threads. */
-    public static String in(String resolved, int threads) {
+    public static String withThreads(String resolved, int threads) {
         return resolved.replaceAll("(?m)^( *" + KEY + ": ).*$", "$1" + threads);
     }
 }

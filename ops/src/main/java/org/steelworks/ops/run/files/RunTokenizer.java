@@ -30,20 +30,20 @@ public final class RunTokenizer {
     private RunTokenizer() {}
 
     /** Copies the recipe's tokenizer, unless the run has no tokenizer or already has a copy. */
-    static void keep(RunFolder run) throws IOException {
+    static void ensureCopied(RunFolder run) throws IOException {
         Path dir = run.dir();
         if (run.tokenizerDigest() == null) {
             return;
         }
-        String named = RunRecipes.reader().tokenizer(run.resolvedRecipe(), RunFolder.RECIPE, dir);
+        String tokenizerPath = RunRecipes.reader().tokenizer(run.resolvedRecipe(), RunFolder.RECIPE, dir);
         // fine-tuning makes its copy together with its rows
-        if (named != null && (run.objective() == null || !Files.exists(dir.resolve(FOLDER)))) {
-            keep(Path.of(named), dir);
+        if (tokenizerPath != null && (run.objective() == null || !Files.exists(dir.resolve(FOLDER)))) {
+            ensureCopied(Path.of(tokenizerPath), dir);
         }
     }
 
     /** Copies a tokenizer into a run that has none. A different one that was left before the first step is replaced. */
-    public static void keep(Path source, Path dir) throws IOException {
+    public static void ensureCopied(Path source, Path dir) throws IOException {
         Path copy = dir.resolve(FOLDER);
         if (Files.exists(copy) && !KeptInputs.hasBegun(dir) && !source.startsWith(copy) && differs(source, copy)) {
             StartCopy.setAside(copy);
@@ -84,16 +84,16 @@ public final class RunTokenizer {
      *
      * @param dir the run folder
      */
-    public static List<Path> places(Path dir) throws IOException {
+    public static List<Path> candidateFolders(Path dir) throws IOException {
         String recipe = FolderRecipe.recorded(dir);
-        String named = recipe.isEmpty() ? null : named(recipe, dir);
-        return Stream.of(dir.resolve(FOLDER), named == null ? null : Path.of(named))
-                .filter(place -> place != null && Files.isDirectory(place))
+        String tokenizerPath = recipe.isEmpty() ? null : tokenizerPath(recipe, dir);
+        return Stream.of(dir.resolve(FOLDER), tokenizerPath == null ? null : Path.of(tokenizerPath))
+                .filter(folder -> folder != null && Files.isDirectory(folder))
                 .toList();
     }
 
     /** Returns the recipe's tokenizer path, or null if this build cannot read the recipe. */
-    private static String named(String recipe, Path dir) {
+    private static String tokenizerPath(String recipe, Path dir) {
         try {
             return RunRecipes.reader().tokenizer(recipe, RunFolder.RECIPE, dir);
         } catch (RecipeException e) {

@@ -93,7 +93,7 @@ public final class SettingsRule {
         if (train.device() != TrainSpec.Device.CPU || workers == 0 || 2 * busy >= cpus.cores()) {
             return Optional.empty();
         }
-        String more = workers < train.leaves()
+        String alternative = workers < train.leaves()
                 ? "add workers (cluster.workers.max, --workers)"
                 : "give more workers a share of each step (a smaller train.micro_batch or train.accumulate)";
         return warning(
@@ -101,14 +101,14 @@ public final class SettingsRule {
                 format(
                         "the run uses %d of %d cores (workers: %d, threads of each: %d), so most cores stay idle",
                         busy, cpus.cores(), workers, cpus.threads()),
-                format("Set it to %d (--threads of steel train, up or node), or %s", cpus.cores() / workers, more));
+                format("Set it to %d (--threads of steel train, up or node), or %s", cpus.cores() / workers, alternative));
     }
 
     private static Optional<Warning> warning(String key, String what, String hint) {
         return Optional.of(new Warning(key, what, hint));
     }
 
-    private static String format(String form, Object... values) {
-        return String.format(Locale.ROOT, form, values);
+    private static String format(String pattern, Object... values) {
+        return String.format(Locale.ROOT, pattern, values);
     }
 }

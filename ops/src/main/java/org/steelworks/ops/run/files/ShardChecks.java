@@ -68,9 +68,9 @@ final class ShardChecks {
             checks.damagedFile = root.path("damaged_file").asText();
             return checks;
         } catch (JsonProcessingException | CharConversionException | IllegalArgumentException e) {
-            String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.getMessage();
+            String problem = e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.getMessage();
             throw new IOException(
-                    file + " is damaged (" + why + "): restore it, or delete it to trust the run's newest checkpoint",
+                    file + " is damaged (" + problem + "): restore it, or delete it to trust the run's newest checkpoint",
                     e);
         }
     }

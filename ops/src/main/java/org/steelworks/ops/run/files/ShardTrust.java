@@ -33,10 +33,10 @@ public final class ShardTrust {
     public static final String FILE = "shard-checks.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardTrust.class);
-    private static final long SAVE_EVERY_MS = 10_000;
+    private static final long SAVE_INTERVAL_MS = 10_000;
 
     /** Less training than this is not worth an extra checkpoint on disk. */
-    private static final long FALLBACK_EVERY_MS = 600_000;
+    private static final long FALLBACK_INTERVAL_MS = 600_000;
 
     /**
      * The settings that {@link RunFolder} does not provide.
@@ -85,8 +85,8 @@ public final class ShardTrust {
     }
 
     /** A run without the file is new, a fork, or from a release that hashed all shards at each start. Its newest checkpoint is trusted. */
-    void open(FolderLock held, long recorded, long newestCheckpoint) throws IOException {
-        lock = held;
+    void open(FolderLock folderLock, long recorded, long newestCheckpoint) throws IOException {
+        lock = folderLock;
         Path file = folder.dir().resolve(FILE);
         if (Files.exists(file)) {
             checks = ShardChecks.read(file);
@@ -133,13 +133,13 @@ public final class ShardTrust {
     }
 
     /** Records that the shard is intact. Returns whether this completes a pass over all shards. */
-    public boolean passed(Turn turn) {
-        if (turn.chapters() == chapters && !inDoubt) {
-            checks.checkedAfter.set(turn.index(), Math.max(turn.after(), checks.checkedAfter.get(turn.index())));
+    public boolean passed(Turn check) {
+        if (check.chapters() == chapters && !inDoubt) {
+            checks.checkedAfter.set(check.index(), Math.max(check.after(), checks.checkedAfter.get(check.index())));
         }
-        checks.next = (turn.index() + 1) % shards().size();
+        checks.next = (check.index() + 1) % shards().size();
         unsaved = true;
-        if (checks.next == 0 || Math.abs(clock.millis() - savedMs) >= SAVE_EVERY_MS) {
+        if (checks.next == 0 || Math.abs(clock.millis() - savedMs) >= SAVE_INTERVAL_MS) {
             saveProgress();
         }
         return checks.next == 0;
@@ -174,7 +174,7 @@ public final class ShardTrust {
 
     void stored(long step) {
         long now = clock.millis();
-        if (checks.nextFallback == ShardChecks.NONE && Math.abs(now - checks.fallbackChosenMs) >= FALLBACK_EVERY_MS) {
+        if (checks.nextFallback == ShardChecks.NONE && Math.abs(now - checks.fallbackChosenMs) >= FALLBACK_INTERVAL_MS) {
             checks.nextFallback = step;
             checks.fallbackChosenMs = now;
             fallbacks = Stream.concat(fallbacks.stream(), Stream.of(step)).toList();
@@ -190,12 +190,12 @@ public final class ShardTrust {
      *
      * @return the reason to stop, if the run may have read damaged data from that node earlier; otherwise empty
      */
-    public Reason moved(String to, List<ShardDamage> repaired) throws IOException {
+    public Reason moved(String newNode, List<ShardDamage> repaired) throws IOException {
         checks.feeds.put(node, reached);
-        node = to;
-        List<ShardDamage> news = noteRepairs(repaired);
-        if (!news.isEmpty()) {
-            return damaged(to, news.get(0));
+        node = newNode;
+        List<ShardDamage> newDamage = noteRepairs(repaired);
+        if (!newDamage.isEmpty()) {
+            return damaged(newNode, newDamage.get(0));
         }
         unsaved = true;
         saveProgress();
@@ -204,13 +204,13 @@ public final class ShardTrust {
 
     /** Another run may have found the damage, or the report may have been lost in a crash. */
     private List<ShardDamage> noteRepairs(List<ShardDamage> repaired) {
-        List<ShardDamage> news = new ArrayList<>();
+        List<ShardDamage> newDamage = new ArrayList<>();
         for (ShardDamage damage : repaired) {
             if (checks.incidents.add(damage.id()) && checks.feeds.containsKey(node) && distrust(damage)) {
-                news.add(damage);
+                newDamage.add(damage);
             }
         }
-        return news;
+        return newDamage;
     }
 
     /** Records damage durably, and returns why the run must stop. */
@@ -218,8 +218,8 @@ public final class ShardTrust {
         checks.incidents.add(damage.id());
         distrust(damage);
         save();
-        Reason what = ReasonCode.SHARD_DAMAGED.of(damage.file(), foundBy, damage.sha256());
-        return inDoubt ? what.and(ReasonCode.RESUMES_BEFORE.of(checks.trusted + 1)) : what;
+        Reason reason = ReasonCode.SHARD_DAMAGED.of(damage.file(), foundBy, damage.sha256());
+        return inDoubt ? reason.and(ReasonCode.RESUMES_BEFORE.of(checks.trusted + 1)) : reason;
     }
 
     /** Returns false for a validation shard, which never changes the weights. */
@@ -230,7 +230,7 @@ public final class ShardTrust {
         }
         long after = checks.checkedAfter.get(index);
         // a pending data change may still alter the sample order
-        long trusted = listed.waits()
+        long trusted = listed.hasPending()
                 ? after
                 : FirstRead.stepBefore(
                         damage.sha256(),

@@ -38,9 +38,9 @@ public final class StartCopy {
         Files.createDirectories(unfinished);
         List<Path> neighbours = neighbours(run);
         try {
-            for (Path file : Disk.list(source, FileCopies::isOfModel)) {
+            for (Path file : Disk.list(source, FileCopies::isModelFile)) {
                 Path copy = unfinished.resolve(file.getFileName());
-                if (!(immutable && FileCopies.linked(file.toRealPath(), copy))
+                if (!(immutable && FileCopies.tryLink(file.toRealPath(), copy))
                         && !linkedToEqual(file, neighbours, copy)) {
                     Disk.sync(Files.copy(file, copy));
                 }
@@ -76,7 +76,7 @@ public final class StartCopy {
     /**
      * Stores the model configuration that the recipe digest covers. The one in {@code start} may list other end tokens.
      */
-    public static void keepConfig(ModelSpec model, Path run) throws IOException {
+    public static void saveConfig(ModelSpec model, Path run) throws IOException {
         byte[] json = ModelConfigReader.write(model.base()).toPrettyString().getBytes(StandardCharsets.UTF_8);
         new AtomicPublish(new DirectoryStore(run)).file("", KeptInputs.CONFIG, json);
     }
@@ -126,7 +126,7 @@ public final class StartCopy {
         }
         for (Path start : neighbours) {
             Path other = start.resolve(file.getFileName());
-            if (other.toFile().length() == Files.size(file) && FileCopies.linked(other, link)) {
+            if (other.toFile().length() == Files.size(file) && FileCopies.tryLink(other, link)) {
                 if (Files.isRegularFile(link, LinkOption.NOFOLLOW_LINKS)
                         && Files.getOwner(link).equals(Files.getOwner(link.getParent()))
                         && Files.mismatch(file, link) < 0) {

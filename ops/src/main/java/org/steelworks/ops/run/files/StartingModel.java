@@ -31,21 +31,21 @@ public record StartingModel(
         ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, ObjectNode generation) {
     /** Reads the files stored with the model's weights. */
     public static StartingModel of(ModelSource model) throws IOException {
-        Path named = model.tokenizer() == null ? null : Path.of(model.tokenizer());
+        Path configuredTokenizer = model.tokenizer() == null ? null : Path.of(model.tokenizer());
         Path init = StepName.folderOf(Path.of(model.init()));
         boolean downloaded =
                 HubName.ofSnapshot(init).isPresent() || S3Cache.ofProcess().holds(init);
         if (downloaded && !RepositoryFiles.usable(init, HubPart.MODEL)) {
             // recipes are read, and examples shown, before the weights are downloaded
-            Path tokenizer = named == null ? init : named;
+            Path tokenizer = configuredTokenizer == null ? init : configuredTokenizer;
             return new StartingModel(model, tokenizer, ChatTemplateText.in(tokenizer), ModelUsage.generationOf(init));
         }
         try (ModelFolder folder = ModelFolder.describe(init)) {
-            Path tokenizer = Optional.ofNullable(named)
+            Path tokenizer = Optional.ofNullable(configuredTokenizer)
                     .or(folder::tokenizer)
                     .orElseThrow(() -> new InvalidTokenizer(
                             "model.init " + model.init() + " has no tokenizer: name its folder with model.tokenizer"));
-            TrainedPrompt trained = TrainedPrompt.of(folder, named).orElse(null);
+            TrainedPrompt trained = TrainedPrompt.of(folder, configuredTokenizer).orElse(null);
             if (trained != null) {
                 return new StartingModel(model, tokenizer, Optional.of(trained.template()), trained.generation());
             }
@@ -81,9 +81,9 @@ public record StartingModel(
         }
     }
 
-    private static String defaultTemplate(Optional<ChatTemplateText> own, Path tokenizer) throws IOException {
-        if (own.isPresent() || RepositoryFiles.usable(tokenizer, HubPart.TOKENIZER)) {
-            return TemplateRule.defaultName(own, tokenizer);
+    private static String defaultTemplate(Optional<ChatTemplateText> modelTemplate, Path tokenizer) throws IOException {
+        if (modelTemplate.isPresent() || RepositoryFiles.usable(tokenizer, HubPart.TOKENIZER)) {
+            return TemplateRule.defaultName(modelTemplate, tokenizer);
         }
         // A hub model's vocabulary is not downloaded yet, but this file lists its special tokens.
         String config = Files.readString(tokenizer.resolve("tokenizer_config.json"));

@@ -28,7 +28,7 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 public final class AnswerJudge implements RewardFunction {
     private final Path folder;
-    private final boolean seesAll;
+    private final boolean includesPrompt;
     private final List<Integer> listedEnds;
     /** Null if a program computes the rewards. */
     private final RewardRule rule;
@@ -40,11 +40,11 @@ public final class AnswerJudge implements RewardFunction {
     /** @param folder the folder of the run's tokenizer */
     AnswerJudge(ObjectiveSpec.Grpo settings, Path folder) {
         this.folder = folder;
-        this.seesAll = settings.seesAll();
+        this.includesPrompt = settings.seesAll();
         this.listedEnds = settings.listedEnds();
-        boolean asked = !settings.command().isEmpty();
-        this.rule = asked ? null : RewardRule.named(settings.reward());
-        this.program = asked ? new RewardProgram(settings.command(), RewardProgram.LIMIT, settings.confined()) : null;
+        boolean usesProgram = !settings.command().isEmpty();
+        this.rule = usesProgram ? null : RewardRule.named(settings.reward());
+        this.program = usesProgram ? new RewardProgram(settings.command(), RewardProgram.DEFAULT_TIMEOUT, settings.confined()) : null;
     }
 
     /** Returns a run's reward function, or null unless it is a GRPO run. */
@@ -66,16 +66,16 @@ public final class AnswerJudge implements RewardFunction {
     }
 
     @Override
-    public List<Judged> judge(int[] prompt, String json, List<Answer> answers, Runnable working) {
+    public List<Judged> judge(int[] prompt, String json, List<Answer> answers, Runnable heartbeat) {
         RewardRow row = RewardRow.of(json);
-        String asked = prompt(prompt, json);
+        String promptText = prompt(prompt, json);
         return answers.stream()
                 .map(answer -> {
-                    working.run();
+                    heartbeat.run();
                     String text = tokenizer().decode(answer.ids(), true);
                     return program == null
-                            ? byRule(row, answer, text, seesAll ? all(prompt, answer) : text)
-                            : byProgram(row, asked, answer, text, working);
+                            ? byRule(row, answer, text, includesPrompt ? all(prompt, answer) : text)
+                            : byProgram(row, promptText, answer, text, heartbeat);
                 })
                 .toList();
     }
@@ -89,24 +89,24 @@ public final class AnswerJudge implements RewardFunction {
                         false);
     }
 
-    private Judged byRule(RewardRow row, Answer answer, String text, String seen) {
+    private Judged byRule(RewardRow row, Answer answer, String text, String ruleInput) {
         AnswerKey key = row.key()
                 .orElseThrow(
                         () -> new RewardFailed("a prompt has no 'answer' to compare answers with: " + row.fields()));
-        Optional<Found> found = rule.find(seen, key);
+        Optional<Found> found = rule.find(ruleInput, key);
         AnswerKey canonical = row.canonicalKey().orElse(key);
         if (found.isPresent() && (rule.isRight(found.get(), key) || rule.isRight(found.get(), canonical))) {
             return new Judged(text, 1, Verdict.RIGHT);
         }
-        boolean said = found.isPresent() && !found.get().guessed();
-        Verdict without = found.isPresent() ? Verdict.WRONG : Verdict.NO_ANSWER;
-        return new Judged(text, 0, said ? Verdict.WRONG : answer.ended() ? without : Verdict.CUT_OFF);
+        boolean explicitAnswer = found.isPresent() && !found.get().guessed();
+        Verdict fallbackVerdict = found.isPresent() ? Verdict.WRONG : Verdict.NO_ANSWER;
+        return new Judged(text, 0, explicitAnswer ? Verdict.WRONG : answer.ended() ? fallbackVerdict : Verdict.CUT_OFF);
     }
 
-    private Judged byProgram(RewardRow row, String asked, Answer answer, String text, Runnable working) {
-        double reward = program.reward(row.line(asked, text), working);
-        Verdict without = answer.ended() ? Verdict.WRONG : Verdict.CUT_OFF;
-        return new Judged(text, reward, reward > 0 ? Verdict.RIGHT : without);
+    private Judged byProgram(RewardRow row, String promptText, Answer answer, String text, Runnable heartbeat) {
+        double reward = program.reward(row.line(promptText, text), heartbeat);
+        Verdict fallbackVerdict = answer.ended() ? Verdict.WRONG : Verdict.CUT_OFF;
+        return new Judged(text, reward, reward > 0 ? Verdict.RIGHT : fallbackVerdict);
     }
 
     @Override
@@ -115,7 +115,7 @@ public final class AnswerJudge implements RewardFunction {
     }
 
     @Override
-    public Set<Integer> ends() {
+    public Set<Integer> stopTokens() {
         Set<Integer> ends;
         try {
             ends = ends(folder, tokenizer());

@@ -65,28 +65,28 @@ public final class AnswerSampler {
      * @param rows JSON objects with {@code prompt} and {@code answer}
      */
     public void write(List<String> rows, Path out, Listener listener) throws IOException {
-        TextGenerator texts = new TextGenerator(model);
-        Set<Integer> ends = texts.chatStops();
+        TextGenerator generator = new TextGenerator(model);
+        Set<Integer> ends = generator.chatStops();
         Deque<Pending> pending = new ArrayDeque<>();
         try (JsonLinesFile file = JsonLinesFile.open(new DirectoryStore(out), "", ANSWERS);
                 AnswerJudge judge = new AnswerJudge(settings.reward(), tokenizer);
                 GenerationQueue queue = model.queue(settings.completions(), Thread.currentThread()::isInterrupted)) {
             for (int number = Math.toIntExact(file.lines()); number < rows.size(); number++) {
                 String row = rows.get(number);
-                String asked = RewardRow.of(row)
+                String promptText = RewardRow.of(row)
                         .prompt()
                         .orElseThrow(() -> new IllegalArgumentException("a row has no text 'prompt': " + row));
-                int[] prompt = texts.prompt(List.of(new ChatMessage("user", asked)));
-                Pending next = new Pending(number, row, asked, prompt, new TreeMap<>());
+                int[] prompt = generator.prompt(List.of(new ChatMessage("user", promptText)));
+                Pending next = new Pending(number, row, promptText, prompt, new TreeMap<>());
                 pending.add(next);
                 for (int i = 0; i < settings.completions(); i++) {
                     int answer = i;
                     queue.add(prompt, request(number, answer, ends), () -> Generator.TokenListener.ALL, completion -> {
-                        boolean ended = completion.end() == Completion.End.STOP_TOKEN;
+                        boolean ended = completion.finishReason() == Completion.End.STOP_TOKEN;
                         next.answers.put(answer, new RewardFunction.Answer(completion.ids(), ended));
                         appendFinished(pending, judge, file, listener);
                     });
-                    queue.awaitRoom();
+                    queue.awaitFreeRow();
                 }
                 queue.generateWhile(() -> pending.size() >= MAX_PENDING);
             }
@@ -96,9 +96,9 @@ public final class AnswerSampler {
     }
 
     private TextGenerator.Settings request(long number, int answer, Set<Integer> ends) {
-        Sampling like = settings.sampling();
-        long seed = (like.seed() * 0x9e3779b97f4a7c15L + number) * 0xbf58476d1ce4e5b9L + answer;
-        return new TextGenerator.Settings(settings.newTokens(), like.withSeed(seed), ends);
+        Sampling sampling = settings.sampling();
+        long seed = (sampling.seed() * 0x9e3779b97f4a7c15L + number) * 0xbf58476d1ce4e5b9L + answer;
+        return new TextGenerator.Settings(settings.newTokens(), sampling.withSeed(seed), ends);
     }
 
     private void appendFinished(Deque<Pending> pending, AnswerJudge judge, JsonLinesFile file, Listener listener)
@@ -116,10 +116,10 @@ public final class AnswerSampler {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         line.put("row", number).put("prompt", prompt);
         ArrayNode answers = line.putArray("answers");
-        judged.forEach(one -> answers.addObject()
-                .put("completion", one.text())
-                .put("verdict", one.verdict().key())
-                .put("reward", one.reward()));
+        judged.forEach(result -> answers.addObject()
+                .put("completion", result.text())
+                .put("verdict", result.verdict().key())
+                .put("reward", result.reward()));
         return line;
     }
 }

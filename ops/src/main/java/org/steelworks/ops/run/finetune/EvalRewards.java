@@ -23,7 +23,7 @@ public final class EvalRewards {
 
     /** A reward program, which starts with the first answer and runs until the reward is closed. */
     public static ExampleReward program(List<String> command) {
-        return new Program(String.join(" ", command), new RewardProgram(command, RewardProgram.LIMIT, false));
+        return new Program(String.join(" ", command), new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, false));
     }
 
     private record BuiltIn(String name, RewardRule rule) implements ExampleReward {

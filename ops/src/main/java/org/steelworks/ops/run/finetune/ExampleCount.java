@@ -15,8 +15,8 @@ public final class ExampleCount {
      * Returns the spec with its steps computed from the epochs, assuming that every input row is a valid example.
      * Returns it unchanged if the recipe sets the steps or a file is missing.
      */
-    public static RunSpec.Training counted(RunSpec.Training spec) throws IOException {
-        if (!spec.kind().tunes() || spec.examples().epochs() == 0) {
+    public static RunSpec.Training withEstimatedSteps(RunSpec.Training spec) throws IOException {
+        if (!spec.kind().isFineTuning() || spec.examples().epochs() == 0) {
             return spec;
         }
         try {
@@ -41,10 +41,10 @@ public final class ExampleCount {
         long steps = spec.train().steps();
         ExamplesSpec examples = spec.examples();
         if (examples != null && examples.epochs() > 0) {
-            double learnt = 1 - examples.validationShare();
-            long enough = (long) Math.ceil((double) limit * spec.train().globalBatch() / examples.epochs() / learnt);
-            long rows = ExampleRows.count(examples, enough);
-            steps = rows < enough ? steps(spec, rows) : limit;
+            double trainShare = 1 - examples.validationShare();
+            long rowLimit = (long) Math.ceil((double) limit * spec.train().globalBatch() / examples.epochs() / trainShare);
+            long rows = ExampleRows.count(examples, rowLimit);
+            steps = rows < rowLimit ? steps(spec, rows) : limit;
         }
         return steps < limit ? OptionalLong.of(steps) : OptionalLong.empty();
     }

@@ -15,7 +15,7 @@ import org.steelworks.ops.run.files.FolderRecipe;
  * recipe digest.
  */
 final class LostRows {
-    private static final String REMAINS = TuningRun.FOLDER + ".old";
+    private static final String BACKUP = TuningRun.FOLDER + ".old";
 
     /** Writes the rows into the run's folder. */
     interface Encoding {
@@ -32,9 +32,9 @@ final class LostRows {
             return;
         }
         Path rows = dir.resolve(TuningRun.FOLDER);
-        Path remains = dir.resolve(REMAINS);
-        if (Files.exists(rows) && !Files.exists(remains)) {
-            Files.move(rows, remains);
+        Path backup = dir.resolve(BACKUP);
+        if (Files.exists(rows) && !Files.exists(backup)) {
+            Files.move(rows, backup);
         }
         try {
             encoding.run();
@@ -46,12 +46,12 @@ final class LostRows {
             }
         } catch (IOException | RuntimeException e) {
             Disk.delete(rows);
-            if (Files.exists(remains)) {
-                Files.move(remains, rows);
+            if (Files.exists(backup)) {
+                Files.move(backup, rows);
             }
             throw e;
         }
-        Disk.delete(remains);
+        Disk.delete(backup);
     }
 
     private static boolean hasDigest(RunSpec.Training spec, Path dir, String digest) throws IOException {

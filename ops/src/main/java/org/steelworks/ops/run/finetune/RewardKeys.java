@@ -31,7 +31,7 @@ record RewardKeys(String name, RewardRule rule) implements AnswerKeyRule {
                 ? Optional.of("it is a list or an object, and not one value")
                 : new RewardRow((ObjectNode) row)
                         .key()
-                        .map(rule::fault)
+                        .map(rule::validate)
                         .orElseGet(() -> Optional.of("it has no field 'answer', which answers are compared with"));
         return fault.map(why -> "the reward " + name + " cannot read the answer of this prompt: " + why
                         + ". Fix the row, or choose another reward")

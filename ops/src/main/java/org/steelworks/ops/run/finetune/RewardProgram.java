@@ -25,18 +25,18 @@ import org.steelworks.ops.remote.s3.S3Credentials;
  */
 final class RewardProgram implements AutoCloseable {
     /** The minimum timeout for a reply. Each line on standard error restarts the timer. */
-    static final Duration LIMIT = Duration.ofMinutes(1);
+    static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
 
     /** The timeout is at least this multiple of the slowest reply so far. */
     private static final int SLOWEST_FACTOR = 10;
 
-    private static final int TRIES = 3;
-    private static final long BEAT_MS = 500;
+    private static final int MAX_ATTEMPTS = 3;
+    private static final long HEARTBEAT_MS = 500;
 
     private final List<String> command;
-    private final Duration limit;
+    private final Duration timeout;
     private final boolean confined;
-    private final ExecutorService thread = Executors.newCachedThreadPool(task -> {
+    private final ExecutorService executor = Executors.newCachedThreadPool(task -> {
         Thread started = new Thread(task, "steel-reward");
         started.setDaemon(true);
         return started;
@@ -44,36 +44,36 @@ final class RewardProgram implements AutoCloseable {
     private ChildProcess process;
     private BufferedReader answers;
     /** Whether the current process has replied at least once. */
-    private boolean proven;
+    private boolean hasReplied;
     /** Whether to close standard input after each line, for programs that read to EOF before they reply. */
-    private boolean readsToTheEnd;
+    private boolean readsUntilEof;
 
     private long slowestNs;
 
     /** @param confined whether the program must not inherit the node's tokens */
-    RewardProgram(List<String> command, Duration limit, boolean confined) {
+    RewardProgram(List<String> command, Duration timeout, boolean confined) {
         this.confined = confined;
         this.command = command;
-        this.limit = limit;
+        this.timeout = timeout;
     }
 
     /**
      * Returns the program's reward for a line.
      *
-     * @param working called periodically while waiting
+     * @param heartbeat called periodically while waiting
      * @throws RewardFailed after three failed attempts; the message describes the last
      */
-    double reward(String line, Runnable working) {
+    double reward(String line, Runnable heartbeat) {
         String failure = "";
-        for (int tried = 0; tried < TRIES; tried++) {
+        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             try {
-                return number(answer(line, working));
+                return number(answer(line, heartbeat));
             } catch (IOException e) {
-                failure = e.getMessage() + said();
-                end();
+                failure = e.getMessage() + stderrSuffix();
+                kill();
             }
         }
-        throw new RewardFailed("the reward program " + command + " failed " + TRIES + " times on one answer: " + failure
+        throw new RewardFailed("the reward program " + command + " failed " + MAX_ATTEMPTS + " times on one answer: " + failure
                 + ". It gets one line of JSON on standard input and has to print one number for it; this was the line: "
                 + ChildProcess.shortened(line));
     }
@@ -90,47 +90,47 @@ final class RewardProgram implements AutoCloseable {
         throw new IOException("it printed " + answer.strip() + ", which is not a finite number");
     }
 
-    private String answer(String line, Runnable working) throws IOException {
-        boolean before = proven;
-        String answer = ask(line, working);
-        if (answer == null && before) {
+    private String answer(String line, Runnable heartbeat) throws IOException {
+        boolean hadReplied = hasReplied;
+        String answer = ask(line, heartbeat);
+        if (answer == null && hadReplied) {
             // the program exited after earlier replies, so send this line to a new process
-            end();
-            answer = ask(line, working);
+            kill();
+            answer = ask(line, heartbeat);
         }
         if (answer == null) {
             throw new IOException("it ended without a number" + exitCode());
         }
-        proven = true;
+        hasReplied = true;
         return answer;
     }
 
     /** @return the reply, or null if the program exited without one */
-    private String ask(String line, Runnable working) throws IOException {
+    private String ask(String line, Runnable heartbeat) throws IOException {
         if (process == null) {
             start();
         }
         OutputStream input = process.stdin();
         BufferedReader output = answers;
-        boolean last = readsToTheEnd;
-        CompletableFuture<String> asked =
-                CompletableFuture.supplyAsync(() -> exchange(input, output, line, last), thread);
-        long allowedNs = Math.max(limit.toNanos(), SLOWEST_FACTOR * slowestNs);
-        long askedNs = System.nanoTime();
-        long heardNs = askedNs;
+        boolean closeInput = readsUntilEof;
+        CompletableFuture<String> reply =
+                CompletableFuture.supplyAsync(() -> exchange(input, output, line, closeInput), executor);
+        long allowedNs = Math.max(timeout.toNanos(), SLOWEST_FACTOR * slowestNs);
+        long sentNs = System.nanoTime();
+        long lastOutputNs = sentNs;
         long lines = process.errorLines();
         while (true) {
             try {
-                String answer = asked.get(BEAT_MS, TimeUnit.MILLISECONDS);
-                slowestNs = Math.max(slowestNs, System.nanoTime() - askedNs);
+                String answer = reply.get(HEARTBEAT_MS, TimeUnit.MILLISECONDS);
+                slowestNs = Math.max(slowestNs, System.nanoTime() - sentNs);
                 return answer;
             } catch (TimeoutException e) {
-                tell(working);
+                runHeartbeat(heartbeat);
                 if (process.errorLines() != lines) {
                     lines = process.errorLines();
-                    heardNs = System.nanoTime();
-                } else if (System.nanoTime() - heardNs > allowedNs) {
-                    readsToTheEnd = !readsToTheEnd;
+                    lastOutputNs = System.nanoTime();
+                } else if (System.nanoTime() - lastOutputNs > allowedNs) {
+                    readsUntilEof = !readsUntilEof;
                     throw new IOException(
                             "it printed nothing within " + TimeUnit.NANOSECONDS.toSeconds(allowedNs)
                                     + " s (a program that needs longer must write progress lines to standard error)",
@@ -150,20 +150,20 @@ final class RewardProgram implements AutoCloseable {
      * Runs the heartbeat callback. If it throws, kills the program, whose late reply would be mistaken for that of the
      * next line.
      */
-    private void tell(Runnable working) {
+    private void runHeartbeat(Runnable heartbeat) {
         try {
-            working.run();
+            heartbeat.run();
         } catch (RuntimeException e) {
-            end();
+            kill();
             throw e;
         }
     }
 
-    private static String exchange(OutputStream input, BufferedReader output, String line, boolean last) {
+    private static String exchange(OutputStream input, BufferedReader output, String line, boolean closeInput) {
         try {
             input.write((line + "\n").getBytes(StandardCharsets.UTF_8));
             input.flush();
-            if (last) {
+            if (closeInput) {
                 input.close();
             }
         } catch (IOException e) {
@@ -194,7 +194,7 @@ final class RewardProgram implements AutoCloseable {
         } catch (IOException e) {
             throw new IOException("it cannot be started: " + e.getMessage(), e);
         }
-        proven = false;
+        hasReplied = false;
         answers = new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8));
     }
 
@@ -202,12 +202,12 @@ final class RewardProgram implements AutoCloseable {
         return process.waitFor(Duration.ofSeconds(1)) ? ", exit code " + process.waitFor() : "";
     }
 
-    private String said() {
-        String words = process == null ? "" : process.tail();
-        return words.isEmpty() ? "" : "; its last output: " + words;
+    private String stderrSuffix() {
+        String tail = process == null ? "" : process.tail();
+        return tail.isEmpty() ? "" : "; its last output: " + tail;
     }
 
-    private void end() {
+    private void kill() {
         if (process != null) {
             process.kill();
             process = null;
@@ -216,7 +216,7 @@ final class RewardProgram implements AutoCloseable {
 
     @Override
     public void close() {
-        end();
-        thread.shutdownNow();
+        kill();
+        executor.shutdownNow();
     }
 }

@@ -31,14 +31,14 @@ public final class SamplePrompts {
      * @throws IOException if a row has no prompt, or an answer that the reward cannot parse; the message gives the line
      */
     public static List<String> read(Path file, ObjectiveSpec.Grpo reward) throws IOException {
-        AnswerKeyRule answers = RewardKeys.of(reward);
+        AnswerKeyRule keyRule = RewardKeys.of(reward);
         List<String> lines = Files.readAllLines(file);
         List<String> rows = new ArrayList<>();
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i).replaceFirst("^\uFEFF", "");
             try {
                 if (!line.isBlank()) {
-                    rows.add(row(line, answers));
+                    rows.add(row(line, keyRule));
                 }
             } catch (WrongTurn | IllegalArgumentException e) {
                 throw new IOException(file + ", line " + (i + 1) + ": " + e.getMessage(), e);
@@ -47,17 +47,17 @@ public final class SamplePrompts {
         return rows;
     }
 
-    private static String row(String line, AnswerKeyRule answers) {
-        ObjectNode written = RewardRow.of(line).fields();
-        Example.Prompt prompt = (Example.Prompt) READER.read(RowValue.of(written));
+    private static String row(String line, AnswerKeyRule keyRule) {
+        ObjectNode fields = RewardRow.of(line).fields();
+        Example.Prompt prompt = (Example.Prompt) READER.read(RowValue.of(fields));
         if (prompt.talk().messages().size() > 1) {
             throw new IllegalArgumentException(
                     "the prompt has several messages, and sample sends only one; write it as one text");
         }
-        String problem = answers.problem(prompt.fields());
+        String problem = keyRule.problem(prompt.fields());
         if (!problem.isEmpty()) {
             throw new IllegalArgumentException(problem);
         }
-        return answers.stored(prompt.fields()).toString();
+        return keyRule.stored(prompt.fields()).toString();
     }
 }

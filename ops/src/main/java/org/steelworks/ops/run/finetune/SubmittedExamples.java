@@ -19,7 +19,7 @@ import org.steelworks.ops.remote.s3.S3Input;
 /** The files and fields of a submitted recipe, as the API reports them. Blocks on the disk. */
 public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNode>> {
     /** A submit must answer promptly. The job's log has the counts of all rows. */
-    private static final Duration TIME = Duration.ofSeconds(2);
+    private static final Duration TIME_BUDGET = Duration.ofSeconds(2);
 
     @Override
     public ChildTask.Kind kind() {
@@ -38,14 +38,14 @@ public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNod
         List<JsonNode> reports = new ArrayList<>();
         for (int i = 0; i < stages.size(); i++) {
             if (stages.get(i).spec() instanceof RunSpec.Training run
-                    && run.kind().tunes()
+                    && run.kind().isFineTuning()
                     && run.fork() == null
                     && S3Input.examples(run).isEmpty()) {
                 ObjectNode report = json(ExampleSurvey.of(
                         run.examples(),
                         run.kind(),
                         RewardKeys.of(run.objective()),
-                        TIME.dividedBy(stages.size()),
+                        TIME_BUDGET.dividedBy(stages.size()),
                         file -> progress.activity("reading " + file)));
                 reports.add(recipe.stages().isEmpty() ? report : report.put("stage", i + 1));
             }

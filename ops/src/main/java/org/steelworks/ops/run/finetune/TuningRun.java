@@ -86,21 +86,21 @@ public final class TuningRun {
     public static RunSpec.Training prepared(
             RunSpec.Training spec, Path dir, RowsProgress progress, ReferencePass.Scored scored) throws IOException {
 
-        if (!spec.kind().tunes()) {
-            TuningStart.ofPretraining(spec.model(), dir);
-        } else if (!isMade(dir)) {
-            LostRows.guard(spec, dir, () -> make(spec, dir, dir.resolve(FOLDER), progress, scored));
+        if (!spec.kind().isFineTuning()) {
+            TuningStart.copyForPretraining(spec.model(), dir);
+        } else if (!isPrepared(dir)) {
+            LostRows.guard(spec, dir, () -> encodeRows(spec, dir, dir.resolve(FOLDER), progress, scored));
         }
-        TuningStart.complete(read(spec, dir), dir);
+        TuningStart.addMissingCopy(read(spec, dir), dir);
         return read(spec, dir);
     }
 
     /** Returns the spec of a run that is already prepared. */
     public static RunSpec.Training read(RunSpec.Training spec, Path dir) throws IOException {
-        if (!spec.kind().tunes()) {
+        if (!spec.kind().isFineTuning()) {
             return TuningStart.asPrepared(spec, dir);
         }
-        return with(spec, dir.resolve(FOLDER), made(dir));
+        return withRows(spec, dir.resolve(FOLDER), preparation(dir));
     }
 
     /**
@@ -108,10 +108,10 @@ public final class TuningRun {
      * with a checkpoint.
      */
     public static Arithmetic firstArithmetic(RunSpec.Training spec, Path dir) throws IOException {
-        return Objects.requireNonNullElse(spec.kind().tunes() ? made(dir).arithmetic() : null, Arithmetic.V1);
+        return Objects.requireNonNullElse(spec.kind().isFineTuning() ? preparation(dir).arithmetic() : null, Arithmetic.V1);
     }
 
-    private static Made made(Path dir) throws IOException {
+    private static Made preparation(Path dir) throws IOException {
         Path file = dir.resolve(FOLDER).resolve(FILE);
         try {
             return JSON.readValue(Files.readAllBytes(file), Made.class);
@@ -126,30 +126,30 @@ public final class TuningRun {
 
     /** Updates rows copied from another run to refer to this run's initial weights and tokenizer. */
     public static void adopt(Path dir) throws IOException {
-        Made made = made(dir);
+        Made preparation = preparation(dir);
         write(
                 dir,
                 new Made(
-                        KeptInputs.start(dir).map(Path::toString).orElse(made.start()),
+                        KeptInputs.start(dir).map(Path::toString).orElse(preparation.start()),
                         dir.resolve(RunTokenizer.FOLDER).toString(),
-                        made.rows(),
-                        made.arithmetic(),
-                        made.listedEnds()));
+                        preparation.rows(),
+                        preparation.arithmetic(),
+                        preparation.listedEnds()));
     }
 
-    private static void write(Path dir, Made made) throws IOException {
+    private static void write(Path dir, Made preparation) throws IOException {
         new AtomicPublish(new DirectoryStore(dir))
-                .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(made));
+                .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(preparation));
     }
 
     /** Whether the run's examples have been tokenized. */
-    public static boolean isMade(Path dir) {
+    public static boolean isPrepared(Path dir) {
         return Files.isRegularFile(dir.resolve(FOLDER).resolve(FILE));
     }
 
     /** The samples of each training set of a prepared run. */
     public static List<Long> samples(Path dir) throws IOException {
-        return made(dir).rows().train().stream().map(RowsReport.RowSet::samples).toList();
+        return preparation(dir).rows().train().stream().map(RowsReport.RowSet::samples).toList();
     }
 
     /** How often a prepared run reads each of its files. */
@@ -162,10 +162,10 @@ public final class TuningRun {
      * is fine-tuning.
      */
     public static String examples(RunSpec.Training spec, Path dir) throws IOException {
-        if (!spec.kind().tunes()) {
+        if (!spec.kind().isFineTuning()) {
             return "";
         }
-        ExampleCounts counts = made(dir).rows().examples();
+        ExampleCounts counts = preparation(dir).rows().examples();
         SourcePasses passes = passes(spec, dir);
         List<String> details = Stream.of(counts.input().lines(), passes.lines(), passes.warnings())
                 .flatMap(List::stream)
@@ -194,7 +194,7 @@ public final class TuningRun {
         return "warning: " + warning.key() + ": " + warning.what() + ". " + warning.hint();
     }
 
-    private static void make(
+    private static void encodeRows(
             RunSpec.Training spec, Path dir, Path folder, RowsProgress progress, ReferencePass.Scored scored)
             throws IOException {
         DirectoryStore store = new DirectoryStore(dir);
@@ -202,21 +202,21 @@ public final class TuningRun {
         store.makeFolder(FOLDER);
         StartingModel model = StartingModel.of(spec.model());
         Path tokenizer = model.tokenizer();
-        RunTokenizer.keep(tokenizer, dir);
+        RunTokenizer.ensureCopied(tokenizer, dir);
         RowsRequest request = TuningExamples.request(spec, model);
         ExampleRows.checkTemplate(request);
         TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generation());
         prompt.write(dir);
         Path start = TuningStart.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);
         RowsReport rows;
-        if (keepsReference(spec)) {
-            String named = spec.objective().dpo().reference();
-            Path other = StepName.of(Path.of(named)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(named);
+        if (precomputesReference(spec)) {
+            String reference = spec.objective().dpo().reference();
+            Path referencePath = StepName.of(Path.of(reference)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(reference);
             rows = new ReferencePass(
                             dir,
                             (out, scorer) ->
                                     ExampleRows.write(request, spec.data().order(), out, scorer, progress))
-                    .write(spec, named.isEmpty() ? start : other, scored, folder);
+                    .write(spec, reference.isEmpty() ? start : referencePath, scored, folder);
         } else {
             // no stored scores: a run that needs a reference model evaluates it in each step
             rows = ExampleRows.write(
@@ -230,27 +230,27 @@ public final class TuningRun {
     }
 
     /** Whether a DPO run scores its reference model while it encodes its examples. */
-    public static boolean keepsReference(RunSpec.Training spec) {
+    public static boolean precomputesReference(RunSpec.Training spec) {
         return spec.objective().kind() == RunKind.DPO && spec.objective().dpo().keepReference();
     }
 
-    private static RunSpec.Training with(RunSpec.Training spec, Path folder, Made made) {
+    private static RunSpec.Training withRows(RunSpec.Training spec, Path folder, Made preparation) {
         DataSpec data = new DataSpec(
-                sources(folder, made.rows().train()),
-                sources(folder, made.rows().validation()),
+                sources(folder, preparation.rows().train()),
+                sources(folder, preparation.rows().validation()),
                 spec.data().sequenceLength(),
                 spec.data().order());
-        long steps = steps(spec.train(), spec.examples(), made.rows().samples());
-        return spec.withListedEnds(made.listedEnds())
+        long steps = steps(spec.train(), spec.examples(), preparation.rows().samples());
+        return spec.withListedEnds(preparation.listedEnds())
                 .withRows(
                         KeptInputs.start(folder.getParent())
                                 .map(Path::toString)
-                                .orElseGet(() -> here(made.start(), spec)),
+                                .orElseGet(() -> relocate(preparation.start(), spec)),
                         KeptInputs.tokenizer(folder.getParent())
                                 .map(Path::toString)
-                                .orElseGet(() -> here(made.tokenizer(), spec)),
+                                .orElseGet(() -> relocate(preparation.tokenizer(), spec)),
                         data,
-                        made.rows().sampleLength(),
+                        preparation.rows().sampleLength(),
                         steps);
     }
 
@@ -258,10 +258,10 @@ public final class TuningRun {
      * Resolves a recorded hub snapshot in the current cache, whose path may differ, for example on another control
      * node.
      */
-    private static String here(String recorded, RunSpec.Training spec) {
+    private static String relocate(String recorded, RunSpec.Training spec) {
         Optional<HubName> name = HubName.ofSnapshot(Path.of(recorded));
         return Stream.of(spec.model().init(), spec.model().tokenizer())
-                .filter(now -> now != null && name.isPresent() && name.equals(HubName.ofSnapshot(Path.of(now))))
+                .filter(current -> current != null && name.isPresent() && name.equals(HubName.ofSnapshot(Path.of(current))))
                 .findFirst()
                 .orElse(recorded);
     }

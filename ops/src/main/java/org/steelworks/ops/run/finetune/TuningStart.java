@@ -57,13 +57,13 @@ public final class TuningStart {
         Path tokenizer = start.tokenizer();
         ModelUsage usage = rollouts == null ? ModelUsage.PRETRAINED : rollouts.usage(tokenizer);
         if (isWholeModel(init) && (rollouts == null || servesRollouts(init, tokenizer, usage.chat()))) {
-            return keep(start.model(), run);
+            return copyIfNeeded(start.model(), run);
         }
         return copy(init, tokenizer, usage, run);
     }
 
     /** Copies a pretraining run's initial weights, if it has any. */
-    static void ofPretraining(ModelSource model, Path run) throws IOException {
+    static void copyForPretraining(ModelSource model, Path run) throws IOException {
         if (model.init() == null) {
             return;
         }
@@ -75,7 +75,7 @@ public final class TuningStart {
         if (converts && !isWholeModel(init)) {
             copy(init, null, ModelUsage.PRETRAINED, run);
         } else if (KeptInputs.hasWeights(init)) {
-            keep(model, run);
+            copyIfNeeded(model, run);
         }
     }
 
@@ -83,9 +83,9 @@ public final class TuningStart {
     static RunSpec.Training asPrepared(RunSpec.Training spec, Path run) {
         String init = spec.model().init();
         // a run that is resumed with another model folder reads that folder, so that the recipe digest can refuse it
-        boolean other =
+        boolean useRecipeInit =
                 init == null || (spec.fork() == null && KeptInputs.hasBegun(run) && isWholeModel(Path.of(init)));
-        return !other && isCopied(init, run) ? spec.withInit(run.resolve(FOLDER).toString()) : spec;
+        return !useRecipeInit && isCopied(init, run) ? spec.withInit(run.resolve(FOLDER).toString()) : spec;
     }
 
     /** Whether a run has its own copy of the starting weights {@code init}. An attempt that trained no step may have left another. */
@@ -99,7 +99,7 @@ public final class TuningStart {
     }
 
     /** Adds the missing copy to a run of an earlier release, if the source model is unchanged. */
-    static void complete(RunSpec.Training prepared, Path run) throws IOException {
+    static void addMissingCopy(RunSpec.Training prepared, Path run) throws IOException {
         Path init = prepared.model().init() == null
                 ? null
                 : Path.of(prepared.model().init());
@@ -130,7 +130,7 @@ public final class TuningStart {
                 run);
     }
 
-    private static Path keep(ModelSource model, Path run) throws IOException {
+    private static Path copyIfNeeded(ModelSource model, Path run) throws IOException {
         Path init = Path.of(model.init());
         Path copy = run.resolve(FOLDER);
         if (KeptInputs.hasBegun(run) || (Files.exists(copy) && Files.isSameFile(init, copy))) {

@@ -63,26 +63,26 @@ public record UntrainedEnd(String token, String evidence, boolean plainWorks) {
     }
 
     private static boolean usesLora(RunSpec.Training run) {
-        return run.kind().tunes() && run.model().spec().hasLora();
+        return run.kind().isFineTuning() && run.model().spec().hasLora();
     }
 
     private static Optional<UntrainedEnd> of(RunSpec.Training run, TrainedPrompt prompt, Path tokenizer)
             throws IOException {
         try (ModelFolder model =
                         ModelFolder.open(StepName.folderOf(Path.of(run.model().init())));
-                Tokenizer words = Tokenizer.open(tokenizer)) {
-            OptionalInt end = prompt.end(words);
+                Tokenizer openTokenizer = Tokenizer.open(tokenizer)) {
+            OptionalInt end = prompt.endToken(openTokenizer);
             Optional<String> evidence = end.isEmpty() ? Optional.empty() : evidence(model, end.getAsInt());
             if (evidence.isEmpty()) {
                 return Optional.empty();
             }
-            OptionalInt own = words.endOfText();
+            OptionalInt endOfText = openTokenizer.endOfText();
             return Optional.of(new UntrainedEnd(
-                    InputReport.visible(words.decode(new int[] {end.getAsInt()}, false)),
+                    InputReport.visible(openTokenizer.decode(new int[] {end.getAsInt()}, false)),
                     evidence.get(),
-                    own.isPresent()
-                            && !own.equals(end)
-                            && evidence(model, own.getAsInt()).isEmpty()));
+                    endOfText.isPresent()
+                            && !endOfText.equals(end)
+                            && evidence(model, endOfText.getAsInt()).isEmpty()));
         }
     }
 

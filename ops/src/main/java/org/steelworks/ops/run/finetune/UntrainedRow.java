@@ -34,9 +34,9 @@ final class UntrainedRow {
         int rowsPerRead = Math.max(1, BUFFER_FLOATS / width);
         ByteBuffer buffer =
                 ByteBuffer.allocate(rowsPerRead * width * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        float[] own = new float[width];
+        float[] tokenRow = new float[width];
         weights.read(head, (long) token * width, buffer.limit(width * Float.BYTES));
-        buffer.rewind().asFloatBuffer().get(own);
+        buffer.rewind().asFloatBuffer().get(tokenRow);
 
         // All distances are squared, and measured from the token's row.
         double nearest = Double.POSITIVE_INFINITY;
@@ -49,7 +49,7 @@ final class UntrainedRow {
             FloatBuffer values = buffer.rewind().asFloatBuffer();
             for (int id = first; id < first + count; id++) {
                 values.get(row);
-                double distance = addDifference(row, own, sums);
+                double distance = addDifference(row, tokenRow, sums);
                 total += distance;
                 nearest = id == token ? nearest : Math.min(nearest, distance);
             }
@@ -58,7 +58,7 @@ final class UntrainedRow {
         double length = 0;
         for (int i = 0; i < width; i++) {
             variance -= Math.pow(sums[i] / rows, 2);
-            length += Math.pow(own[i], 2);
+            length += Math.pow(tokenRow[i], 2);
         }
         double limit = NEAR * NEAR * variance;
         if (length <= limit) {
@@ -68,10 +68,10 @@ final class UntrainedRow {
     }
 
     /** Adds the difference of two rows to {@code sums}, and returns its squared length. */
-    private static double addDifference(float[] row, float[] own, double[] sums) {
+    private static double addDifference(float[] row, float[] tokenRow, double[] sums) {
         double squares = 0;
         for (int i = 0; i < row.length; i++) {
-            double difference = row[i] - own[i];
+            double difference = row[i] - tokenRow[i];
             sums[i] += difference;
             squares += difference * difference;
         }

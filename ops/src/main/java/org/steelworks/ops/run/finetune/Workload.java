@@ -35,7 +35,7 @@ public record Workload(
     public static Workload full(RunSpec.Training run) {
         int length = run.data().sequenceLength();
         boolean validates = !run.data().validation().isEmpty()
-                || (run.kind().tunes()
+                || (run.kind().isFineTuning()
                         && (run.examples().validationShare() > 0
                                 || !run.examples().validation().isEmpty()));
         ObjectiveSpec.Grpo grpo = run.kind() == RunKind.GRPO ? run.objective().grpo() : null;
@@ -55,7 +55,7 @@ public record Workload(
      * for unreadable examples. Blocks on disk I/O.
      */
     public static Workload of(RunSpec.Training run) {
-        if (!run.kind().tunes() || run.objective().kind() == RunKind.GRPO) {
+        if (!run.kind().isFineTuning() || run.objective().kind() == RunKind.GRPO) {
             return full(run);
         }
         try {
@@ -76,14 +76,14 @@ public record Workload(
                         rows.sourceRows().stream().mapToLong(Long::longValue).sum())
                 : train.steps();
         double draws = (double) steps * train.globalBatch();
-        boolean meetsAll = steps == 0 || draws >= rows.count().orElse(Long.MAX_VALUE);
+        boolean seesAllRows = steps == 0 || draws >= rows.count().orElse(Long.MAX_VALUE);
         long validationRows = validation.count().orElse(Integer.MAX_VALUE);
-        int length = padded(run, rows.longestOf(train.microBatch()));
+        int length = padded(run, rows.expectedMaxLength(train.microBatch()));
         return new Workload(
                 steps,
                 length,
-                padded(run, rows.longestOf(meetsAll ? Double.POSITIVE_INFINITY : draws)),
-                padded(run, validation.longestOf(train.microBatch())),
+                padded(run, rows.expectedMaxLength(seesAllRows ? Double.POSITIVE_INFINITY : draws)),
+                padded(run, validation.expectedMaxLength(train.microBatch())),
                 (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
                 run.objective().kind() != RunKind.DPO
                         ? PacePlan.Computed.ALL
@@ -94,8 +94,8 @@ public record Workload(
     /** The computed fractions of a group or pair, given its prompt length and the total length of its completions. */
     private static PacePlan.Computed shared(RunSpec.Training run, int length, double prompt, double answers) {
         double padded = (double) run.objective().rows() * length;
-        boolean shares = !run.model().spec().feedForward().mixesPositions();
-        return new PacePlan.Computed(shares ? (prompt + answers) / padded : 1, answers / padded);
+        boolean sharesPrompt = !run.model().spec().feedForward().mixesPositions();
+        return new PacePlan.Computed(sharesPrompt ? (prompt + answers) / padded : 1, answers / padded);
     }
 
     private static int padded(RunSpec.Training run, double length) {

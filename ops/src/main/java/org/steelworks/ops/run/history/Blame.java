@@ -39,17 +39,17 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
         boolean recorded =
                 step != run.ledger().lastStep() + 1 || step > run.spec().train().steps();
         StepReplay replay = recorded ? StepReplay.before(run, step) : StepReplay.after(run, step - 1);
-        try (StepSamples texts = new StepSamples(run)) {
+        try (StepSamples stepSamples = new StepSamples(run)) {
             return replay.replay(listener, state -> {
-                List<Blamed> samples = score(state, texts);
+                List<Blamed> samples = score(state, stepSamples);
                 // NaN is the largest value in this order
                 samples.sort(Comparator.comparingDouble(Blamed::loss).reversed());
                 Set<Long> blocks =
-                        suspects(state, texts.finder(), samples, run.spec().objective() == null);
+                        suspects(state, stepSamples.finder(), samples, run.spec().objective() == null);
                 if (recorded) {
-                    replay.requireRepeated(state.next());
+                    replay.requireMatch(state.next());
                 }
-                return new Blame(step, List.copyOf(samples), texts.samplesOf(blocks, step));
+                return new Blame(step, List.copyOf(samples), stepSamples.samplesOf(blocks, step));
             });
         }
     }
@@ -66,18 +66,18 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
         Set<Long> suspects = new HashSet<>();
         Set<Long> seen = new HashSet<>();
         Deque<Long> neighbours = new ArrayDeque<>();
-        for (Blamed one : samples) {
-            long block = finder.blockOf(one.sample().number());
+        for (Blamed blamed : samples) {
+            long block = finder.blockOf(blamed.sample().number());
             seen.add(block);
-            if (suspects.isEmpty() || !(one.loss() <= limit)) {
+            if (suspects.isEmpty() || !(blamed.loss() <= limit)) {
                 suspects.add(block);
                 neighbours.addAll(continuous ? List.of(block - 1, block + 1) : List.of());
             }
         }
         while (!neighbours.isEmpty() && seen.size() < 2 * samples.size()) {
             long block = neighbours.remove();
-            Optional<int[]> numbers = seen.add(block) ? finder.read(block) : Optional.empty();
-            if (numbers.isPresent() && !(state.device().score(0, numbers.get()).loss() <= limit)) {
+            Optional<int[]> tokens = seen.add(block) ? finder.read(block) : Optional.empty();
+            if (tokens.isPresent() && !(state.device().score(0, tokens.get()).loss() <= limit)) {
                 suspects.add(block);
                 neighbours.addAll(List.of(block - 1, block + 1));
             }
@@ -85,17 +85,17 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
         return suspects;
     }
 
-    private static List<Blamed> score(Replay state, StepSamples texts) throws IOException {
+    private static List<Blamed> score(Replay state, StepSamples stepSamples) throws IOException {
         List<Blamed> scored = new ArrayList<>();
         SampleRange range = state.data().feed().step(state.step() + 1);
         for (long number = range.first(); number < range.end(); number++) {
-            Sample sample = texts.sample(number);
+            Sample sample = stepSamples.sample(number);
             if (!sample.skipped()) {
-                int[] numbers = new int[state.data().blocks().blockLength()];
-                state.data().blocks().read(number, numbers, 0);
-                SampleScore score = state.device().score(number, numbers);
+                int[] tokens = new int[state.data().blocks().blockLength()];
+                state.data().blocks().read(number, tokens, 0);
+                SampleScore score = state.device().score(number, tokens);
                 scored.add(new Blamed(
-                        sample, score.loss(), score.gradientNorm(), texts.marked(numbers, worst(score.tokenLosses()))));
+                        sample, score.loss(), score.gradientNorm(), stepSamples.marked(tokens, worst(score.tokenLosses()))));
             }
         }
         return scored;
@@ -107,8 +107,8 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
                 .filter(loss -> loss > 0)
                 .sorted()
                 .toArray();
-        double least =
+        double threshold =
                 sorted.length == 0 ? Double.POSITIVE_INFINITY : sorted[(int) (sorted.length * (1 - WORST_TOKENS))];
-        return i -> losses[i] >= least;
+        return i -> losses[i] >= threshold;
     }
 }

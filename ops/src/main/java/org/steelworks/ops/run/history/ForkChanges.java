@@ -24,7 +24,7 @@ import org.steelworks.ops.run.replay.RecordedRun;
 /** Compares the recipe of a fork with its parent, and refuses what a fork cannot do. */
 final class ForkChanges {
 
-    private static final List<String> LENGTH = List.of("train.steps", "train.epochs", "train.schedule.decay_steps");
+    private static final List<String> LENGTH_KEYS = List.of("train.steps", "train.epochs", "train.schedule.decay_steps");
 
     private ForkChanges() {}
 
@@ -52,9 +52,9 @@ final class ForkChanges {
                 }
             }
         });
-        if (recipe.spec().kind().tunes() && changes.stream().anyMatch(change -> LENGTH.contains(change.key()))) {
+        if (recipe.spec().kind().isFineTuning() && changes.stream().anyMatch(change -> LENGTH_KEYS.contains(change.key()))) {
             // steel continue rewrites all of these keys, so a replay needs the old value of each
-            LENGTH.stream()
+            LENGTH_KEYS.stream()
                     .filter(key ->
                             changes.stream().noneMatch(change -> change.key().equals(key)))
                     .map(key -> new Fork.Change(key, old.get(key), old.get(key)))
@@ -81,15 +81,15 @@ final class ForkChanges {
     /** Warns of unrequested differences between a fork and its parent, one sentence each. */
     static List<String> warnings(RecordedRun parent, Recipe recipe) throws IOException {
         long step = recipe.training().fork().step();
-        Map<String, String> then = Setting.texts(parent.recipeOf(step + 1).settings());
+        Map<String, String> atForkStep = Setting.texts(parent.recipeOf(step + 1).settings());
         Map<String, String> newest = Setting.texts(parent.recipe().settings());
         List<String> warnings = new ArrayList<>();
         Setting.texts(recipe.settings()).forEach((key, text) -> {
             // a skipped sample belongs to one step, wherever the fork begins
-            if (text.equals(newest.get(key)) && !text.equals(then.get(key)) && !key.equals("train.skip_samples")) {
+            if (text.equals(newest.get(key)) && !text.equals(atForkStep.get(key)) && !key.equals("train.skip_samples")) {
                 warnings.add("the fork inherits " + key + "=" + text
                         + " from its parent's newest settings, but the parent trained step " + (step + 1) + " with "
-                        + then.get(key) + ". To keep that value, fork with --set " + key + "=" + then.get(key));
+                        + atForkStep.get(key) + ". To keep that value, fork with --set " + key + "=" + atForkStep.get(key));
             }
         });
         parent.ledger().replayChapters().stream()
@@ -129,11 +129,11 @@ final class ForkChanges {
     /** The fork's {@code data.json}. */
     static DataRecord data(RecordedRun parent, ForkSpec fork) throws IOException {
         RunSpec.Training spec = parent.spec();
-        Map<String, Double> named = new HashMap<>();
-        fork.weights().forEach(weight -> named.put(Integer.toString(named.size()), weight));
-        if (!named.isEmpty()) {
+        Map<String, Double> weightsBySet = new HashMap<>();
+        fork.weights().forEach(weight -> weightsBySet.put(Integer.toString(weightsBySet.size()), weight));
+        if (!weightsBySet.isEmpty()) {
             try {
-                AskedWeights.of(spec, named);
+                AskedWeights.of(spec, weightsBySet);
             } catch (InvalidMixture e) {
                 throw new IllegalArgumentException("the mixture cannot change: " + e.getMessage(), e);
             }

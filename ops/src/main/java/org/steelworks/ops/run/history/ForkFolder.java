@@ -65,12 +65,12 @@ final class ForkFolder {
     }
 
     /** @param local whether the workers will be on this machine */
-    void make(boolean local, Replay.Listener listener) throws IOException {
+    void create(boolean local, Replay.Listener listener) throws IOException {
         Fork recorded = ForkChanges.of(parent, recipe);
         StepReplay replay = StepReplay.after(parent, fork.step());
         // null before the parent's first checkpoint; the replay then shows whether the workers reproduce the parent bit
         // for bit
-        Fingerprint workers = local && isForWorkers(replay)
+        Fingerprint workerFingerprint = local && needsWorkerReplay(replay)
                 ? replay.requireThisMachine()
                 : replay.fingerprint().orElse(null);
         Path unfinished = dir.resolve(UNFINISHED);
@@ -82,7 +82,7 @@ final class ForkFolder {
         }
         Files.createDirectories(unfinished);
         try {
-            write(recorded, replay, workers, unfinished, listener);
+            write(recorded, replay, workerFingerprint, unfinished, listener);
         } catch (IOException | RuntimeException e) {
             clear();
             if (isNew) {
@@ -95,17 +95,17 @@ final class ForkFolder {
         Disk.delete(unfinished);
     }
 
-    private boolean isForWorkers(StepReplay replay) {
+    private boolean needsWorkerReplay(StepReplay replay) {
         return fork.step() > 0 && replay.kept().isEmpty();
     }
 
     /** Returns the fingerprint of the fork's step, or null if it is not known. */
-    private Fingerprint writeState(StepReplay replay, Fingerprint workers, Path unfinished, Replay.Listener listener)
+    private Fingerprint writeState(StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
             throws IOException {
         if (fork.step() == 0) {
             return replay.replay(listener, Replay::fingerprint);
         }
-        if (!isForWorkers(replay)) {
+        if (!needsWorkerReplay(replay)) {
             return StepFiles.writeCheckpoint(replay, checkpoints, listener);
         }
         if (replay.base().isPresent()) {
@@ -113,11 +113,11 @@ final class ForkFolder {
                     unfinished.resolve(replay.base().get().manifest().facts().folder()));
             StepFiles.linkCheckpoint(replay.base().get(), checkpoints);
         }
-        return workers;
+        return workerFingerprint;
     }
 
     private List<Path> files() {
-        Stream<Path> own = Stream.of(
+        Stream<Path> runFiles = Stream.of(
                         METRICS,
                         KeptInputs.CONFIG,
                         StartOrigin.FILE,
@@ -131,7 +131,7 @@ final class ForkFolder {
         Stream<Path> state = Stream.of(
                         CheckpointFacts.folder(fork.step()), CheckpointFacts.temporaryFolder(fork.step()))
                 .map(checkpoints::resolve);
-        return Stream.concat(Stream.concat(own, state), chapterStarts().stream().map(checkpoints::resolve))
+        return Stream.concat(Stream.concat(runFiles, state), chapterStarts().stream().map(checkpoints::resolve))
                 .toList();
     }
 
@@ -146,20 +146,20 @@ final class ForkFolder {
     }
 
     private void requireFree() throws IOException {
-        for (Path place : List.of(dir, checkpoints)) {
-            Path real = real(place);
+        for (Path path : List.of(dir, checkpoints)) {
+            Path real = real(path);
             if (real.startsWith(real(parent.dir())) || real.startsWith(real(parent.checkpoints()))) {
                 throw new IllegalArgumentException(
-                        place + " is inside the parent's files, which a fork never changes: choose another folder");
+                        path + " is inside the parent's files, which a fork never changes: choose another folder");
             }
         }
-        List<Path> taken =
+        List<Path> conflicts =
                 new ArrayList<>(files().stream().filter(Files::exists).toList());
         if (Files.isDirectory(checkpoints)) {
-            taken.addAll(Disk.list(checkpoints));
+            conflicts.addAll(Disk.list(checkpoints));
         }
-        if (!taken.isEmpty()) {
-            throw new FileAlreadyExistsException(taken.get(0) + ": is in the way of the fork; choose a new folder");
+        if (!conflicts.isEmpty()) {
+            throw new FileAlreadyExistsException(conflicts.get(0) + ": is in the way of the fork; choose a new folder");
         }
     }
 
@@ -179,7 +179,7 @@ final class ForkFolder {
         Disk.delete(dir.resolve(UNFINISHED));
     }
 
-    private void write(Fork recorded, StepReplay replay, Fingerprint workers, Path unfinished, Replay.Listener listener)
+    private void write(Fork recorded, StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
             throws IOException {
         StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
         StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());
@@ -187,11 +187,11 @@ final class ForkFolder {
             throw StepFiles.notWritten(parent, METRICS, fork.step());
         }
         parent.fetchStart(listener::note);
-        if (parent.spec().kind().tunes()) {
+        if (parent.spec().kind().isFineTuning()) {
             // in pretraining, the adapter check or the replay detects changed initial weights
             replay.requireSameStart(RunData.recipeDigestOf(parent.spec(), parent.dir()));
         }
-        Fingerprint fingerprint = writeState(replay, workers, unfinished, listener);
+        Fingerprint fingerprint = writeState(replay, workerFingerprint, unfinished, listener);
         RunDataFile.write(dir, ForkChanges.data(parent, fork));
         for (String checkpoint : chapterStarts()) {
             // retention of earlier releases may have deleted it
@@ -209,7 +209,7 @@ final class ForkFolder {
         try (StepLedgerFile file = StepLedgerFile.open(new DirectoryStore(unfinished), "")) {
             file.fork(recorded, fingerprint);
         }
-        listener.note(recorded.sentence());
+        listener.note(recorded.describe());
         ForkChanges.warnings(parent, recipe).forEach(warning -> listener.note("warning: " + warning));
     }
 
@@ -217,8 +217,8 @@ final class ForkFolder {
     private void copyInputs() throws IOException {
         ModelSource model = parent.spec().model();
         StepFiles.copyTokenizer(parent, dir);
-        RunLicence.keep(RunLicence.kept(parent.dir()), dir);
-        StartCopy.keepConfig(model.spec(), dir);
+        RunLicence.save(RunLicence.kept(parent.dir()), dir);
+        StartCopy.saveConfig(model.spec(), dir);
         Path start = model.init() == null ? null : Path.of(model.init());
         if (parent.dir().resolve(AdaptedModel.START).equals(start)) {
             FileCopies.linkModel(start, dir.resolve(AdaptedModel.START));
@@ -229,7 +229,7 @@ final class ForkFolder {
         } else if (start != null && HubName.ofSnapshot(start).isEmpty()) {
             TuningStart.copyModel(model, dir);
         }
-        if (parent.spec().kind().tunes()) {
+        if (parent.spec().kind().isFineTuning()) {
             FileCopies.link(parent.dir().resolve(TuningRun.FOLDER), dir.resolve(TuningRun.FOLDER));
             TuningRun.adopt(dir);
         }

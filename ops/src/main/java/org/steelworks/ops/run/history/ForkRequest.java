@@ -45,31 +45,31 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
             throw new IllegalArgumentException("a cooldown of " + cooldown + " steps is not possible: give 1 or more");
         }
         // check the keys first, because parsing a value may open a file
-        for (String set : sets) {
-            String key = key(set);
-            if (!ForkKeyRule.mayChange(key) && !isMixture(set)) {
+        for (String override : sets) {
+            String key = key(override);
+            if (!ForkKeyRule.mayChange(key) && !isMixture(override)) {
                 throw new IllegalArgumentException(ForkKeyRule.refusal(key));
             }
-            boolean ofSchedule = key.startsWith("train.schedule")
+            boolean affectsSchedule = key.startsWith("train.schedule")
                     || Set.of(STEPS, EPOCHS, "train.optimizer.lr").contains(key);
-            if (cooldown > 0 && ofSchedule) {
+            if (cooldown > 0 && affectsSchedule) {
                 throw new IllegalArgumentException(
                         "a cooldown sets the learning rate, its schedule and the number of steps: leave out " + key);
             }
         }
     }
 
-    private static String key(String set) {
-        return set.substring(0, set.contains("=") ? set.indexOf('=') : set.length())
+    private static String key(String override) {
+        return override.substring(0, override.contains("=") ? override.indexOf('=') : override.length())
                 .strip();
     }
 
-    private static boolean isMixture(String set) {
-        return key(set).equals(SETS) || WEIGHT.matcher(key(set)).matches();
+    private static boolean isMixture(String override) {
+        return key(override).equals(SETS) || WEIGHT.matcher(key(override)).matches();
     }
 
     private boolean sets(String key) {
-        return sets.stream().anyMatch(set -> key(set).equals(key));
+        return sets.stream().anyMatch(override -> key(override).equals(key));
     }
 
     /**
@@ -88,7 +88,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
             options.add("checkpoint.mirror=null");
         }
         options.addAll(cooldown > 0 ? cooldown(parent) : length(parent));
-        sets.stream().filter(set -> !isMixture(set)).forEach(options::add);
+        sets.stream().filter(override -> !isMixture(override)).forEach(options::add);
         if (!skip.isEmpty()) {
             SortedSet<Long> all =
                     new TreeSet<>(parent.read(options).training().train().skipSamples());
@@ -104,14 +104,14 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
     private List<String> length(RecordedRun parent) {
         List<String> options = new ArrayList<>();
         TrainSpec train = parent.spec().train();
-        boolean tunes = parent.spec().kind().tunes();
+        boolean tunes = parent.spec().kind().isFineTuning();
         if (tunes && (sets(STEPS) || sets(EPOCHS))) {
             options.addAll(List.of(STEPS + "=0", EPOCHS + "=0"));
         }
         if (train.schedule().decaySteps() == train.steps()) {
             sets.stream()
-                    .filter(set -> !tunes && key(set).equals(STEPS) && set.contains("="))
-                    .forEach(set -> options.add(DECAY + set.substring(set.indexOf('='))));
+                    .filter(override -> !tunes && key(override).equals(STEPS) && override.contains("="))
+                    .forEach(override -> options.add(DECAY + override.substring(override.indexOf('='))));
         }
         return options;
     }
@@ -135,7 +135,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
                 "train.schedule.warmup_steps=" + step,
                 "train.schedule.min_lr=0",
                 "train.schedule.micro_steps=1"));
-        if (parent.spec().kind().tunes()) {
+        if (parent.spec().kind().isFineTuning()) {
             options.add(EPOCHS + "=0");
         }
         return options;
@@ -158,28 +158,28 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
                 Collections.fill(weights, 1.0);
             }
         }
-        for (String set : sets) {
-            Matcher one = WEIGHT.matcher(key(set));
-            if (one.matches()) {
-                int number = Integer.parseInt(one.group(1) == null ? one.group(2) : one.group(1));
+        for (String override : sets) {
+            Matcher matcher = WEIGHT.matcher(key(override));
+            if (matcher.matches()) {
+                int number = Integer.parseInt(matcher.group(1) == null ? matcher.group(2) : matcher.group(1));
                 if (number >= weights.size()) {
                     throw new IllegalArgumentException(
-                            set + ": the run has " + weights.size() + " data sets; count them from 0");
+                            override + ": the run has " + weights.size() + " data sets; count them from 0");
                 }
-                weights.set(number, number(set));
-            } else if (key(set).equals(SETS)) {
-                weights = new ArrayList<>(listed(parent, set));
+                weights.set(number, number(override));
+            } else if (key(override).equals(SETS)) {
+                weights = new ArrayList<>(listed(parent, override));
             }
         }
         return weights;
     }
 
-    private static double number(String set) {
+    private static double number(String override) {
         try {
-            return Double.parseDouble(set.substring(set.indexOf('=') + 1));
+            return Double.parseDouble(override.substring(override.indexOf('=') + 1));
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(
-                    set + ": the weight is not a number; write for example " + key(set) + "=2.5", e);
+                    override + ": the weight is not a number; write for example " + key(override) + "=2.5", e);
         }
     }
 
@@ -187,14 +187,14 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
      * Returns the weights of a complete {@code data.train} override, which may differ from the parent's only in its
      * weights.
      */
-    private static List<Double> listed(RecordedRun parent, String set) throws IOException {
-        List<DataSpec.ShardSource> own = sources(parent.recipe().training());
-        RunSpec.Training changed = parent.read(List.of(set)).training();
-        List<DataSpec.ShardSource> asked = sources(changed);
-        if (!asked.stream()
+    private static List<Double> listed(RecordedRun parent, String override) throws IOException {
+        List<DataSpec.ShardSource> parentSources = sources(parent.recipe().training());
+        RunSpec.Training changed = parent.read(List.of(override)).training();
+        List<DataSpec.ShardSource> requested = sources(changed);
+        if (!requested.stream()
                 .map(DataSpec.ShardSource::path)
                 .toList()
-                .equals(own.stream().map(DataSpec.ShardSource::path).toList())) {
+                .equals(parentSources.stream().map(DataSpec.ShardSource::path).toList())) {
             throw new IllegalArgumentException(SETS + " cannot name other data in a fork, only other weights: write for"
                     + " example data.train.0.weight=2. steel data add gives a pretraining run more shards");
         }
@@ -204,7 +204,7 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
                     .map(Long::doubleValue)
                     .toList();
         }
-        return asked.stream().map(DataSpec.ShardSource::weight).toList();
+        return requested.stream().map(DataSpec.ShardSource::weight).toList();
     }
 
     private static List<DataSpec.ShardSource> sources(RunSpec.Training spec) {

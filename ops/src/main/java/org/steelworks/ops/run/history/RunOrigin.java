@@ -59,20 +59,20 @@ public final class RunOrigin {
         RunSpec.Training spec = recipe.training();
         if (spec.fork() != null) {
             try (RecordedRun parent = RecordedRun.open(Path.of(spec.fork().run()), null, confined)) {
-                new ForkFolder(parent, recipe, dir).make(local, listener);
+                new ForkFolder(parent, recipe, dir).create(local, listener);
             }
             return;
         }
-        if (!TuningRun.isMade(dir) && !TuningStart.isCopied(spec.model().init(), dir)) {
+        if (!TuningRun.isPrepared(dir) && !TuningStart.isCopied(spec.model().init(), dir)) {
             writeStep(spec.model().init(), dir.resolve(TuningStart.STEP), confined, listener);
             ModelSource model = spec.model();
-            RunLicence.keep(
+            RunLicence.save(
                     model.init() == null
                             ? Optional.empty()
                             : RunLicence.find(Path.of(model.init()), model.spec(), confined),
                     dir);
         }
-        if (spec.kind() == RunKind.DPO && !TuningRun.isMade(dir)) {
+        if (spec.kind() == RunKind.DPO && !TuningRun.isPrepared(dir)) {
             writeStep(spec.objective().dpo().reference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);
         }
     }
@@ -124,7 +124,7 @@ public final class RunOrigin {
             throw new IOException("the adapter in " + folder.checkpoints() + " was trained on other weights than "
                     + folder.base().folder() + ": restore the parent's model.init, and fork it again");
         }
-        CheckpointFacts own = new CheckpointFacts(
+        CheckpointFacts updated = new CheckpointFacts(
                 folder.recipeDigest(),
                 old.fingerprint(),
                 old.step(),
@@ -135,6 +135,6 @@ public final class RunOrigin {
                 folder.tokenizerDigest(),
                 folder.base());
         new AtomicPublish(store)
-                .file(old.folder(), Manifest.FILE, ManifestText.write(Manifest.of(own, manifest.buckets())));
+                .file(old.folder(), Manifest.FILE, ManifestText.write(Manifest.of(updated, manifest.buckets())));
     }
 }

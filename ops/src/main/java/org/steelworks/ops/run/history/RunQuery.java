@@ -60,11 +60,11 @@ public interface RunQuery<R> extends ChildTask<R> {
     record SamplePage(Path dir, long step, int offset, int limit) implements RunQuery<Page> {
         @Override
         public Page answer(RecordedRun run) throws IOException {
-            try (StepSamples texts = new StepSamples(run)) {
-                List<Long> numbers = texts.numbers(step);
+            try (StepSamples stepSamples = new StepSamples(run)) {
+                List<Long> numbers = stepSamples.numbers(step);
                 List<Sample> samples = new ArrayList<>();
                 for (long number : numbers.stream().skip(offset).limit(limit).toList()) {
-                    samples.add(texts.sample(number));
+                    samples.add(stepSamples.sample(number));
                 }
                 return new Page(samples, numbers.size(), run.ledger().lastStep());
             }

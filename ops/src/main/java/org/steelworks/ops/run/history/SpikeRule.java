@@ -45,24 +45,24 @@ public final class SpikeRule {
      */
     public static List<Spike> spikes(double[] values, double minRise) {
         List<Spike> spikes = new ArrayList<>();
-        boolean inside = false;
+        boolean inSpike = false;
         for (int i = 0; i < values.length; i++) {
-            double usual = median(Arrays.stream(values, Math.max(0, i - LEVEL_STEPS), i));
-            double rise = values[i] - usual;
+            double baseline = median(Arrays.stream(values, Math.max(0, i - LEVEL_STEPS), i));
+            double rise = values[i] - baseline;
             boolean high = !Double.isFinite(values[i])
-                    || (rise > minRise * Math.abs(usual) && rise > THRESHOLD * noise(values, i));
+                    || (rise > minRise * Math.abs(baseline) && rise > THRESHOLD * noise(values, i));
             // a further rise within a spike has its own cause, so it counts as a new spike
-            if (high && (!inside || values[i] > values[i - 1])) {
-                spikes.add(new Spike(i + 1L, values[i], usual));
+            if (high && (!inSpike || values[i] > values[i - 1])) {
+                spikes.add(new Spike(i + 1L, values[i], baseline));
             }
-            inside = high;
+            inSpike = high;
         }
         return spikes;
     }
 
     /** Estimates the noise's standard deviation from differences of adjacent values, which a trend barely affects. */
-    private static double noise(double[] values, int at) {
-        return median(IntStream.range(Math.max(1, at - NOISE_STEPS), Math.min(values.length, at + NOISE_STEPS))
+    private static double noise(double[] values, int index) {
+        return median(IntStream.range(Math.max(1, index - NOISE_STEPS), Math.min(values.length, index + NOISE_STEPS))
                         .mapToDouble(i -> Math.abs(values[i] - values[i - 1])))
                 / MEDIAN_DEVIATION
                 / Math.sqrt(2);
@@ -79,8 +79,8 @@ public final class SpikeRule {
                 median(Arrays.stream(losses).filter(loss -> loss <= median).map(loss -> median - loss))
                         / MEDIAN_DEVIATION;
         double worst = Arrays.stream(losses).filter(Double::isFinite).max().orElse(median) - median;
-        double far = SAMPLE_THRESHOLD * noise;
-        return median + (worst <= far ? far : Math.min(worst / 2, Math.max(far, worst / 4)));
+        double threshold = SAMPLE_THRESHOLD * noise;
+        return median + (worst <= threshold ? threshold : Math.min(worst / 2, Math.max(threshold, worst / 4)));
     }
 
     /** The median of the finite values, or NaN if there are none. */

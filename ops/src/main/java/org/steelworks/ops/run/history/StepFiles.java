@@ -59,8 +59,8 @@ public final class StepFiles {
             throws IOException {
         writeCheckpoint(replay, folder.resolve(CheckpointLocation.FOLDER), listener);
         copyTokenizer(run, folder);
-        RunLicence.keep(RunLicence.kept(run.dir()), folder);
-        if (run.spec().kind().tunes()) {
+        RunLicence.save(RunLicence.kept(run.dir()), folder);
+        if (run.spec().kind().isFineTuning()) {
             FileCopies.linkModel(run.dir().resolve(TuningRun.FOLDER), folder.resolve(TuningRun.FOLDER));
         }
         if (run.spec().model().spec().hasLora()) {
@@ -98,9 +98,9 @@ public final class StepFiles {
     }
 
     static void copyTokenizer(RecordedRun run, Path folder) throws IOException {
-        List<Path> places = RunTokenizer.places(run.dir());
-        if (!places.isEmpty()) {
-            RunTokenizer.copy(places.get(0), folder);
+        List<Path> candidates = RunTokenizer.candidateFolders(run.dir());
+        if (!candidates.isEmpty()) {
+            RunTokenizer.copy(candidates.get(0), folder);
         }
     }
 

@@ -59,7 +59,7 @@ public final class StepSamples implements AutoCloseable {
                                 : spec.objective().sampleLength(),
                         roots)
                 .fetching(this::fetch);
-        if (RunTokenizer.places(run.dir()).isEmpty() && !S3Copies.areComplete(S3Input.shards(spec, S3Input.Part.ALL))) {
+        if (RunTokenizer.candidateFolders(run.dir()).isEmpty() && !S3Copies.areComplete(S3Input.shards(spec, S3Input.Part.ALL))) {
             try {
                 fetch(file -> file.getParent().endsWith(RunTokenizer.FOLDER));
             } catch (IOException | RuntimeException e) {
@@ -68,19 +68,19 @@ public final class StepSamples implements AutoCloseable {
             }
         }
         // steel pack leaves the tokenizer beside the shards
-        Optional<Path> words = Stream.concat(
-                        RunTokenizer.places(run.dir()).stream(),
+        Optional<Path> tokenizerFolder = Stream.concat(
+                        RunTokenizer.candidateFolders(run.dir()).stream(),
                         roots.stream().map(root -> root.resolve(RunTokenizer.FOLDER)))
                 .filter(Files::isDirectory)
                 .findFirst();
-        this.tokenizer = words.isEmpty() ? null : Tokenizer.open(words.get());
+        this.tokenizer = tokenizerFolder.isEmpty() ? null : Tokenizer.open(tokenizerFolder.get());
     }
 
     /** A step needs few shards, so only those are downloaded. */
-    private void fetch(Predicate<Path> wanted) throws IOException {
+    private void fetch(Predicate<Path> filter) throws IOException {
         for (S3Input input :
                 S3Input.among(spec.data().train().stream().map(DataSpec.ShardSource::path), S3Input.Part.ALL)) {
-            copies.fetch(input.url(), wanted);
+            copies.fetch(input.url(), filter);
         }
     }
 
@@ -115,7 +115,7 @@ public final class StepSamples implements AutoCloseable {
                         .training()
                         .train()
                         .skips(number),
-                text(found.numbers(), i -> rows && MarkedToken.isLearnt(found.numbers()[i]), "«", "»"));
+                text(found.numbers(), i -> rows && MarkedToken.isTarget(found.numbers()[i]), "«", "»"));
     }
 
     /** A sample's text with the tokens at some of its positions between ⟦ and ⟧. */

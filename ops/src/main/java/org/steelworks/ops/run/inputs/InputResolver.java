@@ -205,7 +205,7 @@ public final class InputResolver {
             return;
         }
         checkpointBases(key, path);
-        for (Path run : around(path)) {
+        for (Path run : selfAndAncestors(path)) {
             ifPresent(key, run.resolve(RunLicence.FOLDER));
             // the folder that a recipe names as its tokenizer may have any name
             if (run.equals(path.getParent()) || Files.exists(run.resolve(RunTokenizer.FOLDER))) {
@@ -234,17 +234,17 @@ public final class InputResolver {
                             + " is damaged, or has an option that is not supported",
                     "The cluster does not quote files. Check a copy with steel generate");
         }
-        Path named = config.namedBase();
+        Path basePath = config.namedBase();
         Optional<HubName> onHub = config.baseAsHubName();
         if (onHub.isPresent()) {
             add(new Input.HubModel(key, onHub.get()));
         } else {
-            existing(key, named);
+            existing(key, basePath);
         }
         // one refusal covers all other cases, so that it reveals nothing about the node's working folder
-        if (!config.localBase().equals(Optional.of(named).filter(Files::exists))) {
+        if (!config.localBase().equals(Optional.of(basePath).filter(Files::exists))) {
             throw new InvalidInput(
-                    key + ": the base model of the adapter " + folder + " is not a folder at " + named,
+                    key + ": the base model of the adapter " + folder + " is not a folder at " + basePath,
                     "Give a hub name, an absolute path, or a path relative to the adapter in " + PeftConfig.FILE);
         }
     }
@@ -284,7 +284,7 @@ public final class InputResolver {
 
     private void scoredModel(String key, Path path) {
         model(key, path);
-        for (Path folder : around(path)) {
+        for (Path folder : selfAndAncestors(path)) {
             boolean holdsCheckpoints = folder.equals(path)
                     ? Files.isDirectory(folder.resolve(CheckpointLocation.FOLDER))
                     : path.startsWith(folder.resolve(CheckpointLocation.FOLDER));
@@ -371,10 +371,10 @@ public final class InputResolver {
 
     private void keptInputs(String key, Path run) {
         if (Files.exists(run.resolve(ROWS))) {
-            JsonNode made = json(key, run.resolve(ROWS));
-            recordedModel(key, KeptInputs.start(run).orElse(recorded(made, "start")));
-            recordedModel(key, KeptInputs.tokenizer(run).orElse(recorded(made, "tokenizer")));
-            made.findValuesAsText("folder")
+            JsonNode preparation = json(key, run.resolve(ROWS));
+            recordedModel(key, KeptInputs.start(run).orElse(recorded(preparation, "start")));
+            recordedModel(key, KeptInputs.tokenizer(run).orElse(recorded(preparation, "tokenizer")));
+            preparation.findValuesAsText("folder")
                     .forEach(rows -> read(key, run.resolve(ROWS).resolveSibling(rows)));
         }
         addedData(key, run);
@@ -391,18 +391,18 @@ public final class InputResolver {
             record.additions().stream()
                     .flatMap(addition -> addition.paths().stream())
                     .forEach(path ->
-                            read(key, ShardCopies.NONE.here(Path.of(path)).toAbsolutePath()));
+                            read(key, ShardCopies.NONE.localPath(Path.of(path)).toAbsolutePath()));
         }
     }
 
-    private static List<Path> around(Path path) {
+    private static List<Path> selfAndAncestors(Path path) {
         return Stream.iterate(path, Objects::nonNull, Path::getParent)
                 .limit(RUN_LEVELS)
                 .toList();
     }
 
-    private static Path recorded(JsonNode made, String field) {
-        return Path.of(made.path(field).asText()).toAbsolutePath();
+    private static Path recorded(JsonNode preparation, String field) {
+        return Path.of(preparation.path(field).asText()).toAbsolutePath();
     }
 
     private void ifPresent(String key, Path path) {
@@ -444,9 +444,9 @@ public final class InputResolver {
         }
     }
 
-    private static InvalidInput invalid(String key, Path file, String what) {
+    private static InvalidInput invalid(String key, Path file, String problem) {
         return new InvalidInput(
-                key + ": " + file + " " + what,
+                key + ": " + file + " " + problem,
                 "The cluster does not quote files. Check a copy with steel config validate, or with steel prepare for operators");
     }
 }

@@ -31,14 +31,14 @@ import org.steelworks.gpu.vector.VectorModel;
 
 /** Estimates a run's generation time by benchmarking one- and two-layer versions of its model. */
 final class GenerationProbe {
-    private static final int FEW = 4;
-    private static final int MANY = 20;
-    private static final int LONGEST = 512;
+    private static final int SHORT_RUN_TOKENS = 4;
+    private static final int LONG_RUN_TOKENS = 20;
+    private static final int MAX_PROMPT_TOKENS = 512;
     private static final long SEED = 1;
 
-    private static final WritingListener NOBODY = new WritingListener() {
+    private static final WritingListener NO_OP_LISTENER = new WritingListener() {
         @Override
-        public boolean onToken(Completion.Token token) {
+        public boolean onToken(Completion.Token generated) {
             return true;
         }
 
@@ -63,21 +63,21 @@ final class GenerationProbe {
             return device.call("measure writing", () -> {
                 try (KernelLibrary library =
                         KernelLibrary.open(Placement.of(run.train().device()))) {
-                    double one = token(library, run, 1, shape.smallVocab());
-                    double layer = Math.max(0, token(library, run, 2, shape.smallVocab()) - one);
-                    double wider = Math.max(0, token(library, run, 1, shape.largeVocab()) - one);
+                    double oneLayerSeconds = secondsPerToken(library, run, 1, shape.smallVocab());
+                    double perLayerSeconds = Math.max(0, secondsPerToken(library, run, 2, shape.smallVocab()) - oneLayerSeconds);
+                    double extraVocabSeconds = Math.max(0, secondsPerToken(library, run, 1, shape.largeVocab()) - oneLayerSeconds);
                     ModelSpec model = run.model().spec();
-                    double words = (double) (model.vocabSize() - shape.smallVocab())
+                    double vocabScale = (double) (model.vocabSize() - shape.smallVocab())
                             / Math.max(1, shape.largeVocab() - shape.smallVocab());
                     return run.objective().grpo().newTokens()
-                            * (one + layer * (model.layers() - 1) + wider * Math.max(0, words));
+                            * (oneLayerSeconds + perLayerSeconds * (model.layers() - 1) + extraVocabSeconds * Math.max(0, vocabScale));
                 }
             });
         }
     }
 
     /** Measures the seconds of one decoding step for all completions of a prompt, at half the completion length. */
-    private static double token(KernelLibrary library, RunSpec.Training run, int layers, int vocab) throws IOException {
+    private static double secondsPerToken(KernelLibrary library, RunSpec.Training run, int layers, int vocab) throws IOException {
         ParameterTable table = ParameterTable.of(run.model().spec().base().withSize(layers, vocab));
         boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
         FlatVectors initial =
@@ -89,35 +89,35 @@ final class GenerationProbe {
             packed.fill(PackedWeights.Source.of(initial));
             packed.awaitVectorKernels();
             try (VectorModel model = new VectorModel(packed, library.threads())) {
-                return token(new VectorDecoder(model, 0), run.objective().grpo(), prompts);
+                return secondsPerToken(new VectorDecoder(model, 0), run.objective().grpo(), prompts);
             }
         }
         try (SteelDecoder decoder = new SteelDecoder(library, table, run.train().precision());
                 DeviceVectors weights = decoder.bind(initial)) {
-            return token(new TorchDecoder(decoder, weights, 0), run.objective().grpo(), prompts);
+            return secondsPerToken(new TorchDecoder(decoder, weights, 0), run.objective().grpo(), prompts);
         }
     }
 
-    private static double token(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int prompts) {
-        int most = Math.min(LONGEST, decoder.spec().maxPositions() - MANY);
-        int[] prompt = new int[Math.max(1, Math.min(grpo.promptTokens() + grpo.newTokens() / 2, most))];
+    private static double secondsPerToken(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int prompts) {
+        int maxPromptTokens = Math.min(MAX_PROMPT_TOKENS, decoder.spec().maxPositions() - LONG_RUN_TOKENS);
+        int[] prompt = new int[Math.max(1, Math.min(grpo.promptTokens() + grpo.newTokens() / 2, maxPromptTokens))];
         int rows = prompts * grpo.completions();
-        write(decoder, grpo, prompt, rows, MANY);
-        double more = write(decoder, grpo, prompt, rows, MANY) - write(decoder, grpo, prompt, rows, FEW);
-        return Math.max(0, more) / (MANY - FEW) / prompts;
+        timeGeneration(decoder, grpo, prompt, rows, LONG_RUN_TOKENS);
+        double extraSeconds = timeGeneration(decoder, grpo, prompt, rows, LONG_RUN_TOKENS) - timeGeneration(decoder, grpo, prompt, rows, SHORT_RUN_TOKENS);
+        return Math.max(0, extraSeconds) / (LONG_RUN_TOKENS - SHORT_RUN_TOKENS) / prompts;
     }
 
-    private static double write(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int[] prompt, int rows, int tokens) {
-        long beganNs = System.nanoTime();
+    private static double timeGeneration(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int[] prompt, int rows, int tokens) {
+        long startNs = System.nanoTime();
         try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, rows)) {
             Sampling sampling = new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED);
             for (int answer = 0; answer < rows; answer++) {
-                generator.begin(prompt, new Generator.Request(tokens, sampling, Set.of()), NOBODY, () -> false);
+                generator.begin(prompt, new Generator.Request(tokens, sampling, Set.of()), NO_OP_LISTENER, () -> false);
             }
             while (generator.open() > 0) {
                 generator.advance();
             }
         }
-        return (System.nanoTime() - beganNs) / 1e9;
+        return (System.nanoTime() - startNs) / 1e9;
     }
 }

@@ -70,8 +70,8 @@ public final class PaceProbe {
         this.workload = workload;
         this.train = objective == null ? run.train() : run.train().withRows(objective.rows());
         this.shape = Shape.of(train, run.model().spec(), workload.length());
-        int fitting = Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
-        int copies = train.device() == TrainSpec.Device.CUDA ? 1 : Math.min(Math.min(workers, MAX_COPIES), fitting);
+        int maxCopies = Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
+        int copies = train.device() == TrainSpec.Device.CUDA ? 1 : Math.min(Math.min(workers, MAX_COPIES), maxCopies);
         this.times = measure(run, shape, Math.max(1, copies));
         this.generationSeconds =
                 objective == null || objective.kind() != RunKind.GRPO ? 0 : GenerationProbe.measure(run, shape);
@@ -94,7 +94,7 @@ public final class PaceProbe {
             List<Times> all = Stream.concat(Stream.of(first), others.stream().map(CompletableFuture::join))
                     .toList();
             return new Times(
-                    mean(all, Times::one),
+                    mean(all, Times::baseline),
                     mean(all, Times::twoLayers),
                     mean(all, Times::largeVocab),
                     mean(all, Times::twoLeaves));
@@ -110,11 +110,11 @@ public final class PaceProbe {
     private static Times measure(RunSpec.Training run, Shape shape) throws IOException, InterruptedException {
         try (KernelLibrary library = KernelLibrary.open()) {
             int layers = deepLayers(run.model().spec());
-            double one = seconds(library, run, shape, 1, shape.smallVocab(), 1);
-            double deep = seconds(library, run, shape, layers, shape.smallVocab(), 1);
+            double oneLayerSeconds = seconds(library, run, shape, 1, shape.smallVocab(), 1);
+            double deepSeconds = seconds(library, run, shape, layers, shape.smallVocab(), 1);
             return new Times(
-                    one,
-                    one + (deep - one) / (layers - 1),
+                    oneLayerSeconds,
+                    oneLayerSeconds + (deepSeconds - oneLayerSeconds) / (layers - 1),
                     seconds(library, run, shape, 1, shape.largeVocab(), 1),
                     seconds(library, run, shape, 1, shape.smallVocab(), 2));
         }
@@ -141,14 +141,14 @@ public final class PaceProbe {
             TrainStep step = new TrainStep(
                     device, StepSpecs.of(setup, device.memory().buckets().size()));
             step.load(Base.initial());
-            long[] tookNs = new long[STEPS];
+            long[] durationsNs = new long[STEPS];
             for (int i = 0; i < STEPS; i++) {
-                long beganNs = System.nanoTime();
+                long startNs = System.nanoTime();
                 step.run(i + 1L, i, leaf -> tokens);
-                tookNs[i] = System.nanoTime() - beganNs;
+                durationsNs[i] = System.nanoTime() - startNs;
             }
-            Arrays.sort(tookNs, 1, STEPS);
-            return tookNs[STEPS / 2] / 1e9;
+            Arrays.sort(durationsNs, 1, STEPS);
+            return durationsNs[STEPS / 2] / 1e9;
         }
     }
 
@@ -159,11 +159,11 @@ public final class PaceProbe {
      */
     public PacePlan plan(Layout layout, NetworkPlan network) {
         int workers = layout.activeWorkers(run);
-        int here = Math.min(workers, layout.perMachine());
+        int localWorkers = Math.min(workers, layout.perMachine());
         boolean cuda = train.device() == TrainSpec.Device.CUDA;
-        int busyCores = cuda ? here : here * run.cluster().threadsPerWorker();
+        int busyCores = cuda ? localWorkers : localWorkers * run.cluster().threadsPerWorker();
         double slowdown = Math.max(
-                1, busyCores / (cuda ? Math.max(1, CudaDevices.here().names().size()) : layout.cores()));
+                1, busyCores / (cuda ? Math.max(1, CudaDevices.detect().names().size()) : layout.cores()));
         PacePlan pace = PacePlan.of(
                 run.model().spec(),
                 train,
@@ -175,15 +175,15 @@ public final class PaceProbe {
                 layout.replicas(run),
                 1 / slowdown,
                 new PacePlan.Validation(workload.validationBatches(), workload.validationLength()));
-        if (run.objective() != null && run.objective().needsStart()) {
-            pace = pace.comparing(train.steps());
+        if (run.objective() != null && run.objective().needsStartingWeights()) {
+            pace = pace.withReferencePass(train.steps());
         }
         long leaves = (train.leaves() + (long) workers - 1) / workers;
-        pace = pace.waiting(leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
+        pace = pace.withExtraStepTime(leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
         if (layout.machines() > 1) {
-            double added = network.added(
+            double added = network.addedSeconds(
                     layout.traffic(run), pace.stepSeconds(), leaves * train.accumulate(), busyCores, layout.cores());
-            pace = pace.waiting(added, train.steps());
+            pace = pace.withExtraStepTime(added, train.steps());
         }
         // as in the metrics of a run, a row counts as data.sequence_length tokens
         double tokens = (double) train.globalBatch() * run.data().sequenceLength();

@@ -34,7 +34,7 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
                 length,
                 run.objective(),
                 rows,
-                !DeviceFacts.multipliesBfloat16(Placement.of(train.device())));
+                !DeviceFacts.hasNativeBf16(Placement.of(train.device())));
         if (train.device() == TrainSpec.Device.CPU) {
             return new WorkerNeeds(leaves, host, null);
         }

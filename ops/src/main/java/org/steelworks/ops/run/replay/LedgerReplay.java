@@ -123,7 +123,7 @@ public final class LedgerReplay {
     }
 
     private static List<ReplayPlan.Part> parts(RecordedRun run, long from, long to) throws IOException {
-        return ReplayPlan.cut(ReplayPlan.chapters(run.ledger().replayChapters(), from, to), run.kept());
+        return ReplayPlan.splitAtCheckpoints(ReplayPlan.chapters(run.ledger().replayChapters(), from, to), run.kept());
     }
 
     /**
@@ -132,22 +132,22 @@ public final class LedgerReplay {
      */
     public static String identity(Path dir, long from, long to) throws IOException {
         Path folder = RecordedRun.folder(dir);
-        DigestStream all = new DigestStream();
-        all.put(ByteBuffer.wrap(Files.readAllBytes(folder.resolve(RunFolder.RECIPE))));
+        DigestStream digest = new DigestStream();
+        digest.put(ByteBuffer.wrap(Files.readAllBytes(folder.resolve(RunFolder.RECIPE))));
         try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(folder), "")) {
             long last = last(dir, from, to, ledger.lastStep());
             for (long step = from; step <= last; step++) {
-                all.put(ByteBuffer.wrap(ledger.read(step).toString().getBytes(StandardCharsets.UTF_8)));
+                digest.put(ByteBuffer.wrap(ledger.read(step).toString().getBytes(StandardCharsets.UTF_8)));
             }
         }
-        return all.digest().hex();
+        return digest.digest().hex();
     }
 
     /**
      * Returns the identity and this machine's fingerprint for these steps. Opens the data and kernels, so it fails
      * early if {@link #verify} could not.
      */
-    public static Sight look(Path dir, Path checkpoints, long from, long to) throws IOException {
+    public static Sight inspect(Path dir, Path checkpoints, long from, long to) throws IOException {
         String identity = identity(dir, from, to);
         if (checkpoints != null && !Files.isDirectory(checkpoints)) {
             throw new NoSuchFileException(
@@ -208,35 +208,35 @@ public final class LedgerReplay {
     /** Skips parts whose fingerprint differs from this machine's, unless all of them differ. */
     private List<Verdict> replay(RunData data, List<Start> starts) throws IOException, InterruptedException {
         try (KernelLibrary library = KernelLibrary.open()) {
-            List<Optional<String>> foreign = new ArrayList<>();
+            List<Optional<String>> fingerprintMismatch = new ArrayList<>();
             for (Start start : starts) {
                 RunSetup setup = run.setupOf(start.part().from()).matching(start.fingerprint());
                 DeviceThread.useThreads(run.threads(start.fingerprint()));
-                foreign.add(foreign(start, RunDevice.fingerprint(library, setup)));
+                fingerprintMismatch.add(fingerprintMismatch(start, RunDevice.fingerprint(library, setup)));
             }
             List<Verdict> verdicts = new ArrayList<>();
             for (int i = 0; i < starts.size(); i++) {
                 ReplayPlan.Part part = starts.get(i).part();
-                if (foreign.get(i).isPresent() && foreign.contains(Optional.<String>empty())) {
+                if (fingerprintMismatch.get(i).isPresent() && fingerprintMismatch.contains(Optional.<String>empty())) {
                     listener.note("steps " + part.from() + " to " + part.to() + " are of chapter "
                             + part.chapter().number() + " and were skipped: "
-                            + foreign.get(i).get());
+                            + fingerprintMismatch.get(i).get());
                 } else {
-                    verdicts.add(replay(library, data, starts.get(i), foreign.get(i)));
+                    verdicts.add(replay(library, data, starts.get(i), fingerprintMismatch.get(i)));
                 }
             }
             return verdicts;
         }
     }
 
-    private Verdict replay(KernelLibrary library, RunData data, Start start, Optional<String> foreign)
+    private Verdict replay(KernelLibrary library, RunData data, Start start, Optional<String> fingerprintMismatch)
             throws IOException, InterruptedException {
         ReplayPlan.Part part = start.part();
-        foreign.ifPresent(listener::note);
+        fingerprintMismatch.ifPresent(listener::note);
         DeviceThread.useThreads(run.threads(start.fingerprint()));
         try (Replay replay = new Replay(library, run, data, start.base(), start.fingerprint())) {
             ReplayRule.Differs differs = firstDifference(replay, part.from(), part.to());
-            String note = foreign.map(why -> ". Note: " + why).orElse("");
+            String note = fingerprintMismatch.map(mismatch -> ". Note: " + mismatch).orElse("");
             Reason difference =
                     differs == null ? null : ReasonCode.STEP_DIFFERS.of(differs.step(), differs.what() + note);
             return new Verdict(part.from(), part.to(), start.base().step(), difference);
@@ -254,7 +254,7 @@ public final class LedgerReplay {
         Chapter chapter = part.chapter();
         if (!Files.isDirectory(checkpoints)) {
             if (chapter.step() > 0) {
-                return later(part, List.of());
+                return startFromLaterCheckpoint(part, List.of());
             }
             listener.note(
                     checkpoints + " holds no checkpoint: the replay begins with step 1, from the initial weights");
@@ -262,32 +262,32 @@ public final class LedgerReplay {
         }
         RecoveryRule.Wanted wanted =
                 new RecoveryRule.Wanted(recipeDigest, chapter.fingerprint(), chapter.step(), false);
-        CheckpointCatalog.Recovery found = catalog.recover(wanted, part.from() - 1);
-        if (found.lost()) {
-            return later(part, catalog.list());
+        CheckpointCatalog.Recovery recovery = catalog.recover(wanted, part.from() - 1);
+        if (recovery.lost()) {
+            return startFromLaterCheckpoint(part, catalog.list());
         }
-        if (found.checkpoint() == null) {
+        if (recovery.checkpoint() == null) {
             listener.note(
                     part.from() == 1
                             ? "the replay begins with step 1, from the initial weights"
                             : "no usable checkpoint of step " + (part.from() - 1)
                                     + " or before is kept: the replay begins with"
-                                    + " step 1, from the initial weights (" + found.reason() + ")");
+                                    + " step 1, from the initial weights (" + recovery.reason() + ")");
             return new Start(part, Base.initial(), ReplayPlan.fingerprint(part, run.kept()));
         }
-        CheckpointFacts facts = found.checkpoint().manifest().facts();
-        listener.note("the replay begins with the checkpoint of step " + facts.step() + ": " + found.reason());
-        Fingerprint own = chapter.fingerprint() == null ? facts.fingerprint() : chapter.fingerprint();
-        return new Start(part, Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()), own);
+        CheckpointFacts facts = recovery.checkpoint().manifest().facts();
+        listener.note("the replay begins with the checkpoint of step " + facts.step() + ": " + recovery.reason());
+        Fingerprint fingerprint = chapter.fingerprint() == null ? facts.fingerprint() : chapter.fingerprint();
+        return new Start(part, Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()), fingerprint);
     }
 
-    private Start later(ReplayPlan.Part part, List<CheckpointCatalog.Listing> kept) {
+    private Start startFromLaterCheckpoint(ReplayPlan.Part part, List<CheckpointCatalog.Listing> kept) {
         for (CheckpointCatalog.Listing listing : kept) {
             boolean inside = listing.complete() && listing.step() >= part.from() && listing.step() < part.to();
             if (inside && CheckpointCatalog.fault(listing.checkpoint()) == null) {
                 CheckpointFacts facts = listing.checkpoint().manifest().facts();
                 if (facts.fingerprint().equals(part.chapter().fingerprint())) {
-                    listener.note(passedOver(part.chapter(), part.from(), facts.step()));
+                    listener.note(skipMessage(part.chapter(), part.from(), facts.step()));
                     return new Start(
                             new ReplayPlan.Part(part.chapter(), facts.step() + 1, part.to(), part.end()),
                             Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder()),
@@ -295,21 +295,21 @@ public final class LedgerReplay {
                 }
             }
         }
-        listener.note(passedOver(part.chapter(), part.from(), part.to()));
+        listener.note(skipMessage(part.chapter(), part.from(), part.to()));
         return null;
     }
 
-    private static String passedOver(Chapter chapter, long from, long to) {
+    private static String skipMessage(Chapter chapter, long from, long to) {
         return "steps " + from + " to " + to + " are skipped: the checkpoint of step " + chapter.step()
                 + " that chapter " + chapter.number() + " began with is no longer kept";
     }
 
-    private static Optional<String> foreign(Start start, Fingerprint here) {
+    private static Optional<String> fingerprintMismatch(Start start, Fingerprint local) {
         if (start.fingerprint() == null) {
             return Optional.empty();
         }
         return start.fingerprint()
-                .difference(here)
+                .difference(local)
                 .map(item -> "on this machine " + item
                         + ", so the bits may differ although the run is correct: verify on a machine with the"
                         + " run's fingerprint");

@@ -42,7 +42,7 @@ public final class RecordedRun implements Closeable {
     private final Path checkpoints;
     private final Arithmetic firstArithmetic;
     /** Caches the recipes from before forks, keyed by the overrides that produce them. */
-    private final Map<List<String>, Recipe> earlier = new HashMap<>();
+    private final Map<List<String>, Recipe> earlierRecipes = new HashMap<>();
 
     private RecordedRun(Path dir, Path checkpoints, StepLedgerReader ledger, boolean confined) throws IOException {
         this.dir = dir;
@@ -94,8 +94,8 @@ public final class RecordedRun implements Closeable {
     }
 
     /** Returns a recipe's spec with this run's tokenized rows and initial weights. */
-    public RunSpec.Training prepared(Recipe of) throws IOException {
-        return TuningRun.read(confined ? of.training().asConfined() : of.training(), dir);
+    public RunSpec.Training prepared(Recipe source) throws IOException {
+        return TuningRun.read(confined ? source.training().asConfined() : source.training(), dir);
     }
 
     /** Downloads the starting weights if they are a hub model that the cache has lost. */
@@ -134,7 +134,7 @@ public final class RecordedRun implements Closeable {
     }
 
     /** The options that undo the changes of all forks after a step. */
-    List<String> undoing(long step) {
+    List<String> overridesAt(long step) {
         List<String> options = new ArrayList<>();
         for (Fork fork : ledger.forks()) {
             if (fork.step() >= step) {
@@ -150,11 +150,11 @@ public final class RecordedRun implements Closeable {
 
     /** The recipe that a step was trained with. */
     public Recipe recipeOf(long step) throws IOException {
-        List<String> options = undoing(step);
-        if (!options.isEmpty() && !earlier.containsKey(options)) {
-            earlier.put(options, read(options));
+        List<String> options = overridesAt(step);
+        if (!options.isEmpty() && !earlierRecipes.containsKey(options)) {
+            earlierRecipes.put(options, read(options));
         }
-        return earlier.getOrDefault(options, recipe);
+        return earlierRecipes.getOrDefault(options, recipe);
     }
 
     /** The device setup for computing a step. */
@@ -174,8 +174,8 @@ public final class RecordedRun implements Closeable {
 
     /** The thread count in a chapter's fingerprint, or else the recipe's. */
     int threads(Fingerprint fingerprint) {
-        String said = fingerprint == null ? null : fingerprint.items().get(DeviceFacts.THREADS);
-        return said == null ? spec.cluster().threadsPerWorker() : Integer.parseInt(said);
+        String recordedThreads = fingerprint == null ? null : fingerprint.items().get(DeviceFacts.THREADS);
+        return recordedThreads == null ? spec.cluster().threadsPerWorker() : Integer.parseInt(recordedThreads);
     }
 
     /** The published checkpoints, oldest first. */

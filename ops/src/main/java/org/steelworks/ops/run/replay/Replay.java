@@ -47,7 +47,7 @@ public final class Replay implements AutoCloseable {
     private final RecordedRun run;
     private final RunData data;
     private final Fingerprint fingerprint;
-    private List<String> undone;
+    private List<String> overrides;
     private RunSetup setup;
     private RunDevice device;
     private long step;
@@ -82,12 +82,12 @@ public final class Replay implements AutoCloseable {
         }
         device = opened;
         setup = next;
-        undone = run.undoing(step + 1);
+        overrides = run.overridesAt(step + 1);
     }
 
     /** The device with the settings of the next step. */
     public RunDevice device() throws IOException {
-        if (!undone.equals(run.undoing(step + 1))) {
+        if (!overrides.equals(run.overridesAt(step + 1))) {
             RunMemory memory = device.memory();
             open(
                     Base.checkpoint(step, appliedSteps, "replay"),
@@ -107,13 +107,13 @@ public final class Replay implements AutoCloseable {
                 return;
             }
             weights.duplicate().put(memory.weight(bucket.ordinal()).duplicate());
-            moment.duplicate().put(memory.moment(bucket.ordinal()).duplicate());
-            square.duplicate().put(memory.square(bucket.ordinal()).duplicate());
+            moment.duplicate().put(memory.firstMoment(bucket.ordinal()).duplicate());
+            square.duplicate().put(memory.secondMoment(bucket.ordinal()).duplicate());
         }
 
         @Override
-        public String beginning() throws IOException {
-            return files.beginning();
+        public String initialWeightsId() throws IOException {
+            return files.initialWeightsId();
         }
 
         @Override
@@ -138,10 +138,10 @@ public final class Replay implements AutoCloseable {
 
     /** Computes the next step and compares it with the ledger. */
     public ReplayRule.Decision next() throws IOException, InterruptedException {
-        RunDevice work = device();
+        RunDevice current = device();
         long number = step + 1;
         Decision decision = new TrainStep(
-                        work, StepSpecs.of(setup, work.memory().buckets().size()))
+                        current, StepSpecs.of(setup, current.memory().buckets().size()))
                 .run(number, appliedSteps, leaf -> tokens(number, leaf));
         step = number;
         appliedSteps = decision.appliedSteps();
@@ -167,8 +167,8 @@ public final class Replay implements AutoCloseable {
                         memory.buckets().buckets(),
                         (bucket, use) -> use.with(
                                 memory.weight(bucket.ordinal()),
-                                memory.moment(bucket.ordinal()),
-                                memory.square(bucket.ordinal())));
+                                memory.firstMoment(bucket.ordinal()),
+                                memory.secondMoment(bucket.ordinal())));
         new CheckpointPublisher(store, 1, earlier -> true)
                 .publish(data.facts(step, appliedSteps, setup.model(), fingerprint()), List.of(group));
     }

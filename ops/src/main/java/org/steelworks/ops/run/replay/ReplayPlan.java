@@ -43,21 +43,21 @@ public final class ReplayPlan {
      *
      * @param kept the retained checkpoints, oldest first
      */
-    public static List<Part> cut(List<Part> chapters, List<Kept> kept) {
+    public static List<Part> splitAtCheckpoints(List<Part> chapters, List<Kept> kept) {
         List<Part> parts = new ArrayList<>();
-        for (Part whole : chapters) {
-            Chapter said = whole.chapter();
-            Chapter chapter = new Chapter(said.number(), said.step(), fingerprint(whole, kept), said.differs());
-            long from = whole.from();
-            for (Kept one : kept) {
-                if (one.step() >= from
-                        && one.step() < whole.to()
-                        && one.fingerprint().equals(chapter.fingerprint())) {
-                    parts.add(new Part(chapter, from, one.step(), whole.end()));
-                    from = one.step() + 1;
+        for (Part chapterPart : chapters) {
+            Chapter recorded = chapterPart.chapter();
+            Chapter chapter = new Chapter(recorded.number(), recorded.step(), fingerprint(chapterPart, kept), recorded.differs());
+            long from = chapterPart.from();
+            for (Kept checkpoint : kept) {
+                if (checkpoint.step() >= from
+                        && checkpoint.step() < chapterPart.to()
+                        && checkpoint.fingerprint().equals(chapter.fingerprint())) {
+                    parts.add(new Part(chapter, from, checkpoint.step(), chapterPart.end()));
+                    from = checkpoint.step() + 1;
                 }
             }
-            parts.add(new Part(chapter, from, whole.to(), whole.end()));
+            parts.add(new Part(chapter, from, chapterPart.to(), chapterPart.end()));
         }
         return parts;
     }
@@ -65,9 +65,9 @@ public final class ReplayPlan {
     /** Returns the fingerprint of a part's chapter from the ledger, or else from the chapter's newest checkpoint. */
     static Fingerprint fingerprint(Part part, List<Kept> kept) {
         Fingerprint newest = part.chapter().fingerprint();
-        for (Kept one : kept) {
-            if (part.chapter().fingerprint() == null && one.step() <= part.end()) {
-                newest = one.fingerprint();
+        for (Kept checkpoint : kept) {
+            if (part.chapter().fingerprint() == null && checkpoint.step() <= part.end()) {
+                newest = checkpoint.fingerprint();
             }
         }
         return newest;

@@ -25,7 +25,7 @@ import org.steelworks.gpu.state.StateSource;
 public final class RunStateSource implements StateSource {
     private final RunSetup setup;
     private final ParameterTable table;
-    private String opened = "";
+    private String openFolder = "";
     private BucketGroupReader checkpoint;
     private ModelImport init;
 
@@ -45,22 +45,22 @@ public final class RunStateSource implements StateSource {
     }
 
     @Override
-    public String beginning() throws IOException {
-        StringBuilder says = new StringBuilder();
-        says.append(setup.model()).append(' ').append(setup.init());
+    public String initialWeightsId() throws IOException {
+        StringBuilder description = new StringBuilder();
+        description.append(setup.model()).append(' ').append(setup.init());
         if (setup.init().isEmpty()) {
-            says.append(setup.train().seed());
+            description.append(setup.train().seed());
         } else {
             for (Path file : Disk.list(Path.of(setup.init()))) {
-                says.append(' ')
+                description.append(' ')
                         .append(file.getFileName())
                         .append(' ')
                         .append(Files.size(file))
                         .append(' ');
-                says.append(Files.getLastModifiedTime(file).toMillis());
+                description.append(Files.getLastModifiedTime(file).toMillis());
             }
         }
-        return UUID.nameUUIDFromBytes(says.toString().getBytes(StandardCharsets.UTF_8))
+        return UUID.nameUUIDFromBytes(description.toString().getBytes(StandardCharsets.UTF_8))
                 .toString();
     }
 
@@ -71,11 +71,11 @@ public final class RunStateSource implements StateSource {
 
     private void readCheckpoint(String folder, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
             throws IOException {
-        if (!opened.equals(folder)) {
+        if (!openFolder.equals(folder)) {
             closeCheckpoint();
             DirectoryStore store = new DirectoryStore(Path.of(setup.checkpoints()));
             checkpoint = CheckpointFolder.open(store, folder).reader();
-            opened = folder;
+            openFolder = folder;
         }
         if (moment == null) {
             checkpoint.read(bucket.ordinal(), StatePart.WEIGHTS, weights);
@@ -88,7 +88,7 @@ public final class RunStateSource implements StateSource {
         if (checkpoint != null) {
             checkpoint.close();
             checkpoint = null;
-            opened = "";
+            openFolder = "";
         }
     }
 
@@ -115,9 +115,9 @@ public final class RunStateSource implements StateSource {
         if (from >= to) {
             return;
         }
-        int at = Math.toIntExact((from - bucket.offset()) * Float.BYTES);
+        int offset = Math.toIntExact((from - bucket.offset()) * Float.BYTES);
         int bytes = Math.toIntExact((to - from) * Float.BYTES);
-        ByteBuffer range = weights.slice(at, bytes).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer range = weights.slice(offset, bytes).order(ByteOrder.LITTLE_ENDIAN);
         long first = piece.first() + from - piece.offset();
         if (init != null) {
             init.read(piece.parameter(), first, range);

@@ -46,20 +46,20 @@ public final class StepReplay {
     private final long step;
     private final String digest;
     private final ReplayPlan.Part part;
-    private final CheckpointCatalog.Recovery found;
+    private final CheckpointCatalog.Recovery recovery;
 
-    private StepReplay(RecordedRun run, long step, long ofChapter, String digest) throws IOException {
+    private StepReplay(RecordedRun run, long step, long stepInChapter, String digest) throws IOException {
         this.digest = digest;
         this.run = run;
         this.step = step;
-        this.part = ReplayPlan.chapters(run.ledger().replayChapters(), ofChapter, ofChapter)
+        this.part = ReplayPlan.chapters(run.ledger().replayChapters(), stepInChapter, stepInChapter)
                 .get(0);
         Chapter chapter = part.chapter();
-        RecoveryRule.Wanted wanted = new RecoveryRule.Wanted(digest, chapter.fingerprint(), chapter.step(), false);
-        this.found = Files.isDirectory(run.checkpoints())
-                ? new CheckpointCatalog(new DirectoryStore(run.checkpoints())).recover(wanted, step)
+        RecoveryRule.Wanted expected = new RecoveryRule.Wanted(digest, chapter.fingerprint(), chapter.step(), false);
+        this.recovery = Files.isDirectory(run.checkpoints())
+                ? new CheckpointCatalog(new DirectoryStore(run.checkpoints())).recover(expected, step)
                 : new CheckpointCatalog.Recovery(null, true, chapter.step() > 0, ReasonCode.NO_CHECKPOINT.of());
-        if (found.lost()) {
+        if (recovery.lost()) {
             throw new IOException(
                     "step " + step + " of " + run.dir() + " cannot be replayed: chapter " + chapter.number()
                             + " began after step " + chapter.step() + ", and none of its checkpoints up to step " + step
@@ -100,7 +100,7 @@ public final class StepReplay {
 
     /** The verified checkpoint that the replay starts from; empty for the run's start. */
     public Optional<CheckpointFolder> base() {
-        return Optional.ofNullable(found.checkpoint());
+        return Optional.ofNullable(recovery.checkpoint());
     }
 
     /**
@@ -123,28 +123,28 @@ public final class StepReplay {
         List<ReplayStage> stages = new ArrayList<>();
         for (ReplayPlan.Part steps : ReplayPlan.chapters(run.ledger().chapters(), first, step)) {
             Chapter chapter = steps.chapter();
-            RunSpec.Training then = run.prepared(run.recipeOf(steps.to()));
+            RunSpec.Training stageSpec = run.prepared(run.recipeOf(steps.to()));
             stages.add(new ReplayStage(
                     new Chapter(chapter.number(), chapter.step(), fingerprint, chapter.differs()),
-                    then.train().cutAt(steps.to()),
-                    then.objective()));
+                    stageSpec.train().truncatedAt(steps.to()),
+                    stageSpec.objective()));
         }
         return stages;
     }
 
     /** Returns this machine's fingerprint. Throws if it is known to differ from the run's. */
     public Fingerprint requireThisMachine() throws IOException {
-        Fingerprint wanted = fingerprint().orElse(null);
-        RunSetup setup = run.setupOf(step).matching(wanted);
+        Fingerprint expected = fingerprint().orElse(null);
+        RunSetup setup = run.setupOf(step).matching(expected);
         try (DeviceThread device = DeviceThread.start(
-                Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(wanted), 1))) {
-            Fingerprint here = device.call("take the fingerprint", () -> {
+                Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(expected), 1))) {
+            Fingerprint local = device.call("take the fingerprint", () -> {
                 try (KernelLibrary host = KernelLibrary.open()) {
                     return RunDevice.fingerprint(host, setup);
                 }
             });
-            requireFingerprint(wanted, here);
-            return here;
+            requireFingerprint(expected, local);
+            return local;
         }
     }
 
@@ -159,9 +159,9 @@ public final class StepReplay {
 
     /** Replays up to the step, and hands the state to {@code use}. */
     public <T> T replay(Replay.Listener listener, Use<T> use) throws IOException {
-        CheckpointFacts facts = found.checkpoint() == null
+        CheckpointFacts facts = recovery.checkpoint() == null
                 ? null
-                : found.checkpoint().manifest().facts();
+                : recovery.checkpoint().manifest().facts();
         Base base =
                 facts == null ? Base.initial() : Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder());
         Fingerprint fingerprint = fingerprint().orElse(null);
@@ -184,8 +184,8 @@ public final class StepReplay {
         }
     }
 
-    private void requireFingerprint(Fingerprint wanted, Fingerprint here) throws IOException {
-        Optional<String> difference = wanted == null ? Optional.empty() : wanted.difference(here);
+    private void requireFingerprint(Fingerprint expected, Fingerprint local) throws IOException {
+        Optional<String> difference = expected == null ? Optional.empty() : expected.difference(local);
         if (difference.isPresent() && step > 0) {
             throw new IOException("step " + step + " of " + run.dir() + " cannot be reproduced on this machine: "
                     + difference.get() + ". Use a machine like those of chapter "
@@ -200,13 +200,13 @@ public final class StepReplay {
             listener.computed(0, step - base);
         }
         while (replay.step() < step) {
-            requireRepeated(replay.next());
+            requireMatch(replay.next());
             listener.computed(replay.step() - base, step - base);
         }
     }
 
     /** Throws if a replayed step does not match the ledger. */
-    public void requireRepeated(ReplayRule.Decision compared) throws IOException {
+    public void requireMatch(ReplayRule.Decision compared) throws IOException {
         if (compared instanceof ReplayRule.Differs differs) {
             throw new IOException(run.dir() + ": " + differs.reason() + ". The replay is not used. Steps up to "
                     + (differs.step() - 1) + " can be rebuilt. " + nearest());

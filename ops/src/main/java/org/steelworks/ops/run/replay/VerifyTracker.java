@@ -19,30 +19,30 @@ import org.steelworks.ops.run.replay.ReplayPlan.Part;
  */
 public final class VerifyTracker {
     private final TreeMap<Long, Part> waiting = new TreeMap<>();
-    private final Map<String, Part> working = new HashMap<>();
+    private final Map<String, Part> assigned = new HashMap<>();
     /** The number of steps that each process has computed of its current part. */
     private final Map<String, Long> computed = new HashMap<>();
 
     private final TreeMap<Long, VerifiedPart> verified = new TreeMap<>();
     /** The numbers of the chapters in which at least one part was replayed. */
-    private final Set<Long> begun = new HashSet<>();
+    private final Set<Long> replayedChapters = new HashSet<>();
 
     private final long total;
 
     /**
      * @param parts the parts of the range
-     * @param had earlier verdicts; only successful ones that match a part are kept
+     * @param earlierVerdicts earlier verdicts; only successful ones that match a part are kept
      */
-    public VerifyTracker(List<Part> parts, List<VerifiedPart> had) {
+    public VerifyTracker(List<Part> parts, List<VerifiedPart> earlierVerdicts) {
         total = parts.stream().mapToLong(Part::steps).sum();
         for (Part part : parts) {
-            Optional<VerifiedPart> before = had.stream()
-                    .filter(one -> one.from() == part.from() && one.to() == part.to() && one.base() != null)
-                    .filter(one -> one.difference() == null)
+            Optional<VerifiedPart> before = earlierVerdicts.stream()
+                    .filter(verdict -> verdict.from() == part.from() && verdict.to() == part.to() && verdict.base() != null)
+                    .filter(verdict -> verdict.difference() == null)
                     .findFirst();
             if (before.isPresent()) {
                 verified.put(part.from(), before.get());
-                begun.add(part.chapter().number());
+                replayedChapters.add(part.chapter().number());
             } else {
                 waiting.put(part.from(), part);
             }
@@ -53,58 +53,58 @@ public final class VerifyTracker {
      * Assigns the first waiting part that matches the fingerprint. Returns empty if the process is busy or no part
      * matches.
      */
-    public Optional<Part> deal(String process, Fingerprint here) {
-        if (working.containsKey(process)) {
+    public Optional<Part> assign(String process, Fingerprint fingerprint) {
+        if (assigned.containsKey(process)) {
             return Optional.empty();
         }
-        Optional<Part> next = wanted(waiting.values()).stream()
-                .filter(part -> difference(part, here).isEmpty())
+        Optional<Part> next = needed(waiting.values()).stream()
+                .filter(part -> difference(part, fingerprint).isEmpty())
                 .findFirst();
         next.ifPresent(part -> {
             waiting.remove(part.from());
-            working.put(process, part);
+            assigned.put(process, part);
         });
         return next;
     }
 
     /** Describes the mismatch if the fingerprint fits none of the remaining parts. Otherwise returns empty. */
-    public Optional<String> useless(Fingerprint here) {
-        boolean helps = working.values().stream()
-                .anyMatch(part -> difference(part, here).isEmpty());
-        List<Optional<String>> reasons = wanted(waiting.values()).stream()
-                .map(part -> difference(part, here))
+    public Optional<String> incompatibility(Fingerprint fingerprint) {
+        boolean matchesAssigned = assigned.values().stream()
+                .anyMatch(part -> difference(part, fingerprint).isEmpty());
+        List<Optional<String>> reasons = needed(waiting.values()).stream()
+                .map(part -> difference(part, fingerprint))
                 .toList();
-        return helps || reasons.isEmpty() || reasons.stream().anyMatch(Optional::isEmpty)
+        return matchesAssigned || reasons.isEmpty() || reasons.stream().anyMatch(Optional::isEmpty)
                 ? Optional.empty()
                 : reasons.get(0);
     }
 
-    private static Optional<String> difference(Part part, Fingerprint here) {
-        Fingerprint wanted = part.chapter().fingerprint();
-        if (wanted == null) {
+    private static Optional<String> difference(Part part, Fingerprint fingerprint) {
+        Fingerprint expected = part.chapter().fingerprint();
+        if (expected == null) {
             return Optional.empty();
         }
         // a process replays each chapter with that chapter's arithmetic and threads
         Map<String, String> items =
-                new HashMap<>(here.with(Arithmetic.of(wanted)).items());
-        items.computeIfPresent(DeviceFacts.THREADS, wanted.items()::getOrDefault);
-        return wanted.difference(new Fingerprint(items));
+                new HashMap<>(fingerprint.with(Arithmetic.of(expected)).items());
+        items.computeIfPresent(DeviceFacts.THREADS, expected.items()::getOrDefault);
+        return expected.difference(new Fingerprint(items));
     }
 
-    private List<Part> wanted(Collection<Part> parts) {
+    private List<Part> needed(Collection<Part> parts) {
         long end = firstDifference().map(VerifiedPart::from).orElse(Long.MAX_VALUE);
         return parts.stream().filter(part -> part.from() < end).toList();
     }
 
     /** The part that is assigned to a process. */
-    public Optional<Part> owed(String process) {
-        return Optional.ofNullable(working.get(process));
+    public Optional<Part> outstanding(String process) {
+        return Optional.ofNullable(assigned.get(process));
     }
 
     /** Records how many steps of its part a process has computed. */
     public void computed(String process, long steps) {
-        if (working.containsKey(process)) {
-            computed.put(process, Math.min(steps, working.get(process).steps()));
+        if (assigned.containsKey(process)) {
+            computed.put(process, Math.min(steps, assigned.get(process).steps()));
         }
     }
 
@@ -113,22 +113,22 @@ public final class VerifyTracker {
      * duplicate.
      */
     public boolean verified(String process, VerifiedPart verdict) {
-        Part part = working.get(process);
+        Part part = assigned.get(process);
         if (part == null || part.from() != verdict.from() || part.to() != verdict.to()) {
             return false;
         }
-        working.remove(process);
+        assigned.remove(process);
         computed.remove(process);
         verified.put(part.from(), verdict);
         if (verdict.base() != null) {
-            begun.add(part.chapter().number());
+            replayedChapters.add(part.chapter().number());
         }
         return true;
     }
 
     /** Requeues the part of a lost process, which another process then restarts. */
     public void lost(String process) {
-        Part part = working.remove(process);
+        Part part = assigned.remove(process);
         computed.remove(process);
         if (part != null) {
             waiting.put(part.from(), part);
@@ -139,9 +139,9 @@ public final class VerifyTracker {
      * Called when no available machine matches the waiting parts. Skips the chapters that have no replayed part,
      * provided that some other chapter has one. A partly replayed chapter waits for its machine to return.
      */
-    public void passOver(String reason) {
+    public void skipUnmatchedChapters(String reason) {
         for (Part part : List.copyOf(waiting.values())) {
-            if (some() && !begun.contains(part.chapter().number())) {
+            if (anyReplayed() && !replayedChapters.contains(part.chapter().number())) {
                 waiting.remove(part.from());
                 verified.put(
                         part.from(),
@@ -159,12 +159,12 @@ public final class VerifyTracker {
 
     /** The number of unassigned parts that are still needed. */
     public int waiting() {
-        return wanted(waiting.values()).size();
+        return needed(waiting.values()).size();
     }
 
     /** Whether all parts up to the first mismatch, or up to the end, have a verdict. */
     public boolean decided() {
-        return wanted(waiting.values()).isEmpty() && wanted(working.values()).isEmpty();
+        return needed(waiting.values()).isEmpty() && needed(assigned.values()).isEmpty();
     }
 
     /** The part with the first step that differs, as far as is known. */
@@ -175,8 +175,8 @@ public final class VerifyTracker {
     }
 
     /** Whether any part was replayed. */
-    public boolean some() {
-        return !begun.isEmpty();
+    public boolean anyReplayed() {
+        return !replayedChapters.isEmpty();
     }
 
     /** All verdicts, in order. */

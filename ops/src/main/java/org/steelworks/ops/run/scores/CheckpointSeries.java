@@ -53,15 +53,15 @@ public final class CheckpointSeries {
 
     /** Returns the next action: score a checkpoint, wait or end. */
     public NextCheckpoint next() throws IOException {
-        Optional<String> end = RunEnd.why(run, clock.instant());
-        List<Whole> whole = CheckpointLocation.whole(run);
-        if (!done.containsAll(whole)) {
+        Optional<String> end = RunEnd.reason(run, clock.instant());
+        List<Whole> complete = CheckpointLocation.completeCheckpoints(run);
+        if (!done.containsAll(complete)) {
             List<Score> scores = ScoreCurve.valid(ScoresFile.read(run));
-            whole.stream().filter(one -> isScored(one, scores)).forEach(done::add);
+            complete.stream().filter(checkpoint -> isScored(checkpoint, scores)).forEach(done::add);
         }
         return NextCheckpointRule.decide(
-                whole.stream().map(Whole::step).toList(),
-                done.stream().filter(whole::contains).map(Whole::step).collect(Collectors.toSet()),
+                complete.stream().map(Whole::step).toList(),
+                done.stream().filter(complete::contains).map(Whole::step).collect(Collectors.toSet()),
                 end);
     }
 
@@ -79,16 +79,16 @@ public final class CheckpointSeries {
 
     /** Marks a checkpoint as scored or skipped. It is not returned again, even if no score was stored. */
     public void done(long step) throws IOException {
-        CheckpointLocation.whole(run).stream().filter(one -> one.step() == step).forEach(done::add);
+        CheckpointLocation.completeCheckpoints(run).stream().filter(checkpoint -> checkpoint.step() == step).forEach(done::add);
     }
 
     /** Returns the reason to skip a checkpoint whose evaluation failed, or empty if it exists and is intact. */
-    public Optional<String> passedOver(long step) throws IOException {
-        if (CheckpointLocation.whole(run).stream().noneMatch(one -> one.step() == step)) {
+    public Optional<String> skipReason(long step) throws IOException {
+        if (CheckpointLocation.completeCheckpoints(run).stream().noneMatch(checkpoint -> checkpoint.step() == step)) {
             return Optional.of("the run deleted its checkpoint of step " + step
                     + " before it was scored; checkpoint.keep in its recipe says how many it keeps");
         }
         String fault = CheckpointCatalog.fault(CheckpointLocation.catalog(run).open(step));
-        return Optional.ofNullable(fault).map(why -> "the checkpoint of step " + step + " was skipped: " + why);
+        return Optional.ofNullable(fault).map(problem -> "the checkpoint of step " + step + " was skipped: " + problem);
     }
 }

@@ -14,7 +14,7 @@ final class EvalRequest {
 
     static String of(EvalSpec spec, EvalTask task) {
         StringBuilder text = new StringBuilder("--tasks ").append(task.key());
-        if (task == EvalTask.PERPLEXITY || task.readsOwnFiles()) {
+        if (task == EvalTask.PERPLEXITY || task.readsCustomFiles()) {
             // these tasks run on arbitrary data, whereas a benchmark's questions do not depend on their path
             text.append(" --data ").append(spec.data(task).toAbsolutePath().normalize());
         }
@@ -24,15 +24,15 @@ final class EvalRequest {
         if (spec.fewShot() > 0) {
             text.append(" --few-shot ").append(spec.fewShot());
         }
-        PromptOptions asking = spec.asking();
-        flag(text, " --chat", asking.chat());
-        flag(text, " --letters", asking.letters());
-        flag(text, " --reasoned", asking.reasoned());
-        flag(text, " --thinking " + asking.thinking().key(), asking.thinking() != Thinking.AUTO);
+        PromptOptions options = spec.promptOptions();
+        flag(text, " --chat", options.chat());
+        flag(text, " --letters", options.letters());
+        flag(text, " --reasoned", options.reasoned());
+        flag(text, " --thinking " + options.thinking().key(), options.thinking() != Thinking.AUTO);
         flag(text, " --base " + spec.base(), spec.base() != null);
-        flag(text, " --style " + asking.style().key(), asking.style() != Style.ORIGINAL);
-        flag(text, " --split " + asking.split(), !asking.split().isEmpty());
-        flag(text, " --reward " + asking.reward().name(), task == EvalTask.EXAMPLES);
+        flag(text, " --style " + options.style().key(), options.style() != Style.ORIGINAL);
+        flag(text, " --split " + options.split(), !options.split().isEmpty());
+        flag(text, " --reward " + options.reward().name(), task == EvalTask.EXAMPLES);
         if (spec.promptMappers() != null) {
             String names = spec.promptMappers().isEmpty() ? "none" : String.join(",", spec.promptMappers());
             text.append(" --prompt-mappers ").append(names);
@@ -40,7 +40,7 @@ final class EvalRequest {
         return text.toString();
     }
 
-    private static void flag(StringBuilder text, String option, boolean given) {
-        text.append(given ? option : "");
+    private static void flag(StringBuilder text, String option, boolean enabled) {
+        text.append(enabled ? option : "");
     }
 }

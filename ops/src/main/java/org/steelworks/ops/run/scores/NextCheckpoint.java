@@ -11,7 +11,7 @@ public sealed interface NextCheckpoint {
     /**
      * All checkpoints are scored, and the run has ended.
      *
-     * @param why the reason that the run ended
+     * @param reason the reason that the run ended
      */
-    record End(String why) implements NextCheckpoint {}
+    record End(String reason) implements NextCheckpoint {}
 }

@@ -9,16 +9,16 @@ final class NextCheckpointRule {
     private NextCheckpointRule() {}
 
     /**
-     * @param whole the steps of the complete checkpoints
+     * @param completeSteps the steps of the complete checkpoints
      * @param done the steps that were scored or skipped
-     * @param end why the run ended, read before the checkpoints were listed; empty while it trains
+     * @param endReason why the run ended, read before the checkpoints were listed; empty while it trains
      */
-    static NextCheckpoint decide(Collection<Long> whole, Set<Long> done, Optional<String> end) {
+    static NextCheckpoint decide(Collection<Long> completeSteps, Set<Long> done, Optional<String> endReason) {
         Optional<Long> oldest =
-                whole.stream().filter(step -> !done.contains(step)).min(Long::compare);
+                completeSteps.stream().filter(step -> !done.contains(step)).min(Long::compare);
         if (oldest.isPresent()) {
             return new NextCheckpoint.Take(oldest.get());
         }
-        return end.isPresent() ? new NextCheckpoint.End(end.get()) : new NextCheckpoint.Wait();
+        return endReason.isPresent() ? new NextCheckpoint.End(endReason.get()) : new NextCheckpoint.Wait();
     }
 }

@@ -45,7 +45,7 @@ public final class RunScores {
         try {
             List<Score> added = ScoresFile.add(run, scores(run, Long.parseLong(name.group(1)), spec, report, clock));
             if (!added.isEmpty()) {
-                show(run, added, clock);
+                exportCurves(run, added, clock);
             }
             return Optional.empty();
         } catch (IOException e) {
@@ -56,8 +56,8 @@ public final class RunScores {
 
     private static List<Score> scores(Path run, long step, EvalSpec spec, ScoreReport report, Clock clock)
             throws IOException {
-        long chapter = CheckpointLocation.whole(run).stream()
-                .filter(whole -> whole.step() == step)
+        long chapter = CheckpointLocation.completeCheckpoints(run).stream()
+                .filter(checkpoint -> checkpoint.step() == step)
                 .mapToLong(CheckpointLocation.Whole::chapter)
                 .findFirst()
                 .orElse(1);
@@ -80,7 +80,7 @@ public final class RunScores {
         return scores;
     }
 
-    private static void show(Path run, List<Score> added, Clock clock) throws IOException {
+    private static void exportCurves(Path run, List<Score> added, Clock clock) throws IOException {
         try (TensorBoardFile events = TensorBoardFile.create(run.resolve(TENSORBOARD), "scores", clock)) {
             for (Score score : added) {
                 events.scalars(score.step(), Map.of("eval/" + score.task(), score.value()));

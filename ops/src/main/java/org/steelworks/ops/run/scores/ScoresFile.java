@@ -28,13 +28,13 @@ public final class ScoresFile {
     public static final String FILE = "scores.jsonl";
 
     /** Only this many bytes at the end of the file are read: about 40,000 scores. */
-    private static final int MOST_BYTES = 8 << 20;
+    private static final int MAX_READ_BYTES = 8 << 20;
 
     private ScoresFile() {}
 
     /** Returns a run's scores in chronological order, or none if the file does not exist. */
     public static List<Score> read(Path run) throws IOException {
-        return FileEnd.lines(run.resolve(FILE), MOST_BYTES).stream()
+        return FileEnd.lines(run.resolve(FILE), MAX_READ_BYTES).stream()
                 .flatMap(line -> parse(line).stream())
                 .toList();
     }
@@ -60,15 +60,15 @@ public final class ScoresFile {
 
     /** Appends the scores that the file does not have yet, and returns them. */
     static List<Score> add(Path run, List<Score> scores) throws IOException {
-        List<Score> known = read(run);
+        List<Score> existing = read(run);
         List<Score> added = scores.stream()
-                .filter(score -> known.stream().noneMatch(score::repeats))
+                .filter(score -> existing.stream().noneMatch(score::repeats))
                 .toList();
         if (added.isEmpty()) {
             return added;
         }
         Path file = run.resolve(FILE);
-        StringBuilder lines = new StringBuilder(endsInALine(file) ? "" : "\n");
+        StringBuilder lines = new StringBuilder(endsWithNewline(file) ? "" : "\n");
         added.forEach(score -> lines.append(line(score)).append('\n'));
         ByteBuffer bytes = ByteBuffer.wrap(lines.toString().getBytes(StandardCharsets.UTF_8));
         try (FileChannel channel = FileChannel.open(
@@ -80,7 +80,7 @@ public final class ScoresFile {
     }
 
     /** An earlier writer may have been killed in the middle of a line. */
-    private static boolean endsInALine(Path file) throws IOException {
+    private static boolean endsWithNewline(Path file) throws IOException {
         if (!Files.exists(file) || Files.size(file) == 0) {
             return true;
         }

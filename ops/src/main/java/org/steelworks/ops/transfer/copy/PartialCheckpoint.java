@@ -29,11 +29,11 @@ final class PartialCheckpoint {
     }
 
     /** Creates the sparse files, and returns the requested buckets that are still missing. Blocks on disk I/O. */
-    synchronized List<BucketEntry> prepare(byte[] text, BitSet wanted) throws IOException {
+    synchronized List<BucketEntry> prepare(byte[] manifestBytes, BitSet requested) throws IOException {
         Path file = folder.resolve(Manifest.FILE);
-        Manifest manifest = ManifestText.parse(text, file.toString());
+        Manifest manifest = ManifestText.parse(manifestBytes, file.toString());
         // after a rollback, the run may have written another checkpoint of the same step
-        if (!Files.exists(file) || !Arrays.equals(Files.readAllBytes(file), text)) {
+        if (!Files.exists(file) || !Arrays.equals(Files.readAllBytes(file), manifestBytes)) {
             present.clear();
             Disk.delete(folder);
             Files.createDirectories(folder);
@@ -46,19 +46,19 @@ final class PartialCheckpoint {
                             .fileBytes());
                 }
             }
-            Files.write(file, text);
+            Files.write(file, manifestBytes);
         }
-        return wanted.stream()
+        return requested.stream()
                 .filter(bucket -> !present.get(bucket))
                 .mapToObj(manifest.buckets()::get)
                 .toList();
     }
 
-    synchronized void arrived(BucketEntry entry) {
+    synchronized void markPresent(BucketEntry entry) {
         present.set(entry.bucket().ordinal());
     }
 
-    void completeFor(long number) {
+    void markCompleteFor(long number) {
         generation = number;
     }
 

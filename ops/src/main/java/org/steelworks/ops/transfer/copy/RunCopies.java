@@ -56,17 +56,17 @@ import org.steelworks.ops.transfer.range.FileRanges;
  * once for all local workers, and uploads the checkpoint parts that they write. Thread-safe.
  */
 public final class RunCopies {
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(10);
     /** Idle timeout of a transfer. A disk that flushes its cache may block writers for minutes. */
-    private static final Duration STALL = Duration.ofMinutes(10);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
     /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link UploadWatchdog} ended. */
-    private static final Duration LONGEST_ASK = Duration.ofDays(30);
+    private static final Duration UPLOAD_ASK_TIMEOUT = Duration.ofDays(30);
 
-    private static final int LOOKUPS = 10;
+    private static final int LOOKUP_RETRIES = 10;
 
     private final ActorSystem<?> system;
     private final Path dir;
-    private final Map<Path, CompletionStage<Done>> underWay = new ConcurrentHashMap<>();
+    private final Map<Path, CompletionStage<Done>> inFlight = new ConcurrentHashMap<>();
     private final Map<Path, PartialCheckpoint> partial = new ConcurrentHashMap<>();
     private final AtomicLong fetched = new AtomicLong();
     /** The local workers of each run. A run's copies are deleted when its last worker leaves. */
@@ -102,14 +102,14 @@ public final class RunCopies {
     }
 
     /** Registers a worker as a user of the run's copies. */
-    public synchronized void enters(RunId run, WorkerId worker) {
+    public synchronized void retain(RunId run, WorkerId worker) {
         users.computeIfAbsent(run, key -> new HashSet<>()).add(worker);
     }
 
     /** Unregisters a worker, and deletes the run's copies if it was the last one. */
-    public synchronized void leaves(RunId run, WorkerId worker) {
-        Set<WorkerId> left = users.getOrDefault(run, new HashSet<>());
-        if (left.remove(worker) && left.isEmpty()) {
+    public synchronized void release(RunId run, WorkerId worker) {
+        Set<WorkerId> remaining = users.getOrDefault(run, new HashSet<>());
+        if (remaining.remove(worker) && remaining.isEmpty()) {
             users.remove(run);
             partial.keySet().removeIf(folder -> folder.startsWith(checkpoints(run)));
             try {
@@ -122,17 +122,17 @@ public final class RunCopies {
 
     /** Whether this node has every file that its workers need to enter a generation. */
     public boolean has(RunSetup setup, GenerationPlan plan) {
-        return !lacksStart(setup, plan.base()) && !lacksBuckets(setup.run(), plan);
+        return !lacksInitialModel(setup, plan.base()) && !lacksBuckets(setup.run(), plan);
     }
 
     /** Whether workers need the initial model's weights or tokenizer even when they resume from a later state. */
-    private static boolean needsStart(RunSetup setup) {
+    private static boolean needsInitialModel(RunSetup setup) {
         return setup.needsStart()
                 || (setup.objective() != null && setup.objective().kind() == RunKind.GRPO);
     }
 
-    private boolean lacksStart(RunSetup setup, Base base) {
-        return (base.source() == Base.Source.INITIAL || needsStart(setup))
+    private boolean lacksInitialModel(RunSetup setup, Base base) {
+        return (base.source() == Base.Source.INITIAL || needsInitialModel(setup))
                 && !setup.init().isEmpty()
                 && !Files.isDirectory(init(setup.run()));
     }
@@ -154,12 +154,12 @@ public final class RunCopies {
      */
     public CompletionStage<Done> fetch(RunSetup setup, GenerationPlan plan, String node) {
         RunId run = setup.run();
-        CompletionStage<Done> nothing = CompletableFuture.completedFuture(Done.getInstance());
+        CompletionStage<Done> completed = CompletableFuture.completedFuture(Done.getInstance());
         CompletionStage<Done> start =
-                lacksStart(setup, plan.base()) ? once(init(run), to -> fetchStart(run, to)) : nothing;
+                lacksInitialModel(setup, plan.base()) ? fetchOnce(init(run), target -> fetchInitialModel(run, target)) : completed;
         CompletionStage<Done> buckets = lacksBuckets(run, plan)
-                ? once(checkpoints(run).resolve(plan.base().checkpoint()), to -> fetchBuckets(run, plan, node, to))
-                : nothing;
+                ? fetchOnce(checkpoints(run).resolve(plan.base().checkpoint()), target -> fetchBuckets(run, plan, node, target))
+                : completed;
         return start.thenCombine(buckets, (one, other) -> one);
     }
 
@@ -168,16 +168,16 @@ public final class RunCopies {
      * on this node yet.
      */
     public CompletionStage<Path> fetchModel(RunId run) {
-        return once(init(run), to -> Patterns.retry(() -> host(run), LOOKUPS, Duration.ofSeconds(1), system)
-                        .thenCompose(found -> Files.isDirectory(to)
+        return fetchOnce(init(run), target -> Patterns.retry(() -> host(run), LOOKUP_RETRIES, Duration.ofSeconds(1), system)
+                        .thenCompose(found -> Files.isDirectory(target)
                                 ? CompletableFuture.completedFuture(Done.getInstance())
-                                : fetchStart(run, to)))
+                                : fetchInitialModel(run, target)))
                 .thenApply(done -> init(run));
     }
 
-    private CompletionStage<Done> once(Path to, Function<Path, CompletionStage<Done>> copy) {
-        return underWay.computeIfAbsent(
-                to, folder -> copy.apply(folder).whenComplete((done, failure) -> forget(folder)));
+    private CompletionStage<Done> fetchOnce(Path target, Function<Path, CompletionStage<Done>> copy) {
+        return inFlight.computeIfAbsent(
+                target, folder -> copy.apply(folder).whenComplete((done, failure) -> forget(folder)));
     }
 
     /**
@@ -185,43 +185,43 @@ public final class RunCopies {
      * {@code computeIfAbsent}.
      */
     private void forget(Path folder) {
-        system.executionContext().execute(() -> underWay.remove(folder));
+        system.executionContext().execute(() -> inFlight.remove(folder));
     }
 
-    private CompletionStage<Done> fetchStart(RunId run, Path to) {
-        Path unfinished = to.resolveSibling(to.getFileName() + ".tmp");
+    private CompletionStage<Done> fetchInitialModel(RunId run, Path target) {
+        Path unfinished = target.resolveSibling(target.getFileName() + ".tmp");
         return host(run).thenCompose(host -> this.<Listed>ask(host, reply -> new ListFiles(Place.INIT, "", reply))
                 .thenCompose(listed -> {
-                    require(listed.failure());
-                    make(unfinished);
+                    requireSuccess(listed.failure());
+                    recreateFolder(unfinished);
                     return Source.from(listed.files())
                             .mapAsync(1, name -> fetchFile(host, name, unfinished))
                             .run(system);
                 })
                 .thenApply(done -> {
-                    move(unfinished, to);
+                    move(unfinished, target);
                     return done;
                 }));
     }
 
-    private CompletionStage<Done> fetchFile(ActorRef<ToHost> host, String name, Path to) {
+    private CompletionStage<Done> fetchFile(ActorRef<ToHost> host, String name, Path target) {
         return this.<Content>ask(host, reply -> new Read(Place.INIT, name, 0, Long.MAX_VALUE, reply))
-                .thenCompose(content -> write(name, content, content.bytes(), FileIO.toPath(to.resolve(name))));
+                .thenCompose(content -> write(name, content, content.bytes(), FileIO.toPath(target.resolve(name))));
     }
 
-    private CompletionStage<Done> fetchBuckets(RunId run, GenerationPlan plan, String node, Path to) {
-        PartialCheckpoint copy = partial.computeIfAbsent(to, PartialCheckpoint::new);
+    private CompletionStage<Done> fetchBuckets(RunId run, GenerationPlan plan, String node, Path target) {
+        PartialCheckpoint copy = partial.computeIfAbsent(target, PartialCheckpoint::new);
         String folder = plan.base().checkpoint();
         return host(run)
                 .thenCompose(host -> Source.completionStage(fetchManifest(host, folder))
                         .mapConcat(manifest -> copy.prepare(
                                 manifest.toArray(), plan.generation().heldOn(node)))
                         .mapAsync(
-                                1, entry -> fetchBucket(host, folder, entry, to).thenApply(done -> entry))
+                                1, entry -> fetchBucket(host, folder, entry, target).thenApply(done -> entry))
                         .async(ActorAttributes.IODispatcher().dispatcher())
-                        .runForeach(copy::arrived, system))
+                        .runForeach(copy::markPresent, system))
                 .thenApply(done -> {
-                    copy.completeFor(plan.generation().number());
+                    copy.markCompleteFor(plan.generation().number());
                     return done;
                 });
     }
@@ -234,11 +234,11 @@ public final class RunCopies {
     }
 
     /** A bucket's weights and moments are adjacent in their file. */
-    private CompletionStage<Done> fetchBucket(ActorRef<ToHost> host, String folder, BucketEntry entry, Path to) {
+    private CompletionStage<Done> fetchBucket(ActorRef<ToHost> host, String folder, BucketEntry entry, Path target) {
         String name = folder + "/" + entry.file();
         long offset = entry.position(StatePart.WEIGHTS);
         long length = StatePart.values().length * entry.partBytes();
-        var inPlace = FileIO.toPath(to.resolve(entry.file()), Set.of(StandardOpenOption.WRITE), offset);
+        var inPlace = FileIO.toPath(target.resolve(entry.file()), Set.of(StandardOpenOption.WRITE), offset);
         return this.<Content>ask(host, reply -> new Read(Place.CHECKPOINTS, name, offset, length, reply))
                 .thenCompose(content -> write(name, content, length, inPlace));
     }
@@ -254,10 +254,10 @@ public final class RunCopies {
     }
 
     private Source<ByteString, ?> bytes(Content content) {
-        require(content.failure());
-        return content.content().getSource().idleTimeout(STALL).map(piece -> {
-            fetched.addAndGet(piece.size());
-            return piece;
+        requireSuccess(content.failure());
+        return content.content().getSource().idleTimeout(IDLE_TIMEOUT).map(chunk -> {
+            fetched.addAndGet(chunk.size());
+            return chunk;
         });
     }
 
@@ -273,15 +273,15 @@ public final class RunCopies {
         return host(saved.run())
                 .thenCompose(host -> UploadWatchdog.upload(
                         FileIO.fromPath(file, FileRanges.CHUNK_BYTES),
-                        STALL,
+                        IDLE_TIMEOUT,
                         bytes -> AskPattern.<ToHost, Stored>ask(
                                 host,
                                 reply -> new Store(
                                         name, saved.fileBytes(), bytes.runWith(StreamRefs.sourceRef(), system), reply),
-                                LONGEST_ASK,
+                                UPLOAD_ASK_TIMEOUT,
                                 system.scheduler())))
                 .thenApply(stored -> {
-                    require(stored.failure());
+                    requireSuccess(stored.failure());
                     try {
                         Files.deleteIfExists(file);
                     } catch (IOException e) {
@@ -295,7 +295,7 @@ public final class RunCopies {
         return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
                         system.receptionist(),
                         reply -> Receptionist.find(CopyProtocol.key(run), reply),
-                        ANSWER_WITHIN,
+                        ASK_TIMEOUT,
                         system.scheduler())
                 .thenApply(listing -> listing.getServiceInstances(CopyProtocol.key(run)).stream()
                         .findAny()
@@ -303,7 +303,7 @@ public final class RunCopies {
     }
 
     private <T> CompletionStage<T> ask(ActorRef<ToHost> host, Function<ActorRef<T>, ToHost> message) {
-        return AskPattern.ask(host, message::apply, ANSWER_WITHIN, system.scheduler());
+        return AskPattern.ask(host, message::apply, ASK_TIMEOUT, system.scheduler());
     }
 
     private Path checkpoints(RunId run) {
@@ -314,17 +314,17 @@ public final class RunCopies {
         return dir.resolve(run.value()).resolve("init");
     }
 
-    private static void require(String failure) {
+    private static void requireSuccess(String failure) {
         if (!failure.isEmpty()) {
             throw failure(failure);
         }
     }
 
-    private static CompletionException failure(String why) {
-        return new CompletionException(new IOException(why));
+    private static CompletionException failure(String message) {
+        return new CompletionException(new IOException(message));
     }
 
-    private static void make(Path folder) {
+    private static void recreateFolder(Path folder) {
         try {
             Disk.delete(folder);
             Files.createDirectories(folder);
@@ -333,10 +333,10 @@ public final class RunCopies {
         }
     }
 
-    private static void move(Path from, Path to) {
+    private static void move(Path from, Path target) {
         try {
-            Disk.delete(to);
-            Disk.rename(from, to);
+            Disk.delete(target);
+            Disk.rename(from, target);
         } catch (IOException e) {
             throw new CompletionException(e);
         }

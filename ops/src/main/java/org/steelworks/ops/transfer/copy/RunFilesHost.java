@@ -34,7 +34,7 @@ import org.steelworks.ops.transfer.range.FileRanges;
  */
 public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
 
-    private static final String UNFINISHED = ".part";
+    private static final String PART_SUFFIX = ".part";
 
     public sealed interface Command {}
 
@@ -54,29 +54,29 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
         super(context);
         this.checkpoints = checkpoints;
         this.init = init;
-        ActorRef<ToHost> asked = context.messageAdapter(ToHost.class, Asked::new);
-        context.getSystem().receptionist().tell(Receptionist.register(CopyProtocol.key(run), asked));
+        ActorRef<ToHost> adapter = context.messageAdapter(ToHost.class, Asked::new);
+        context.getSystem().receptionist().tell(Receptionist.register(CopyProtocol.key(run), adapter));
     }
 
     @Override
     public Receive<Command> createReceive() {
-        return newReceiveBuilder().onMessage(Asked.class, this::onAsked).build();
+        return newReceiveBuilder().onMessage(Asked.class, this::handleRequest).build();
     }
 
-    private Behavior<Command> onAsked(Asked asked) {
-        if (asked.message() instanceof ListFiles list) {
-            list.replyTo().tell(listed(list));
-        } else if (asked.message() instanceof Read read) {
+    private Behavior<Command> handleRequest(Asked request) {
+        if (request.message() instanceof ListFiles list) {
+            list.replyTo().tell(listFiles(list));
+        } else if (request.message() instanceof Read read) {
             read.replyTo().tell(content(read));
-        } else if (asked.message() instanceof Store store) {
+        } else if (request.message() instanceof Store store) {
             store(store);
         }
         return this;
     }
 
-    private Listed listed(ListFiles asked) {
+    private Listed listFiles(ListFiles request) {
         try {
-            List<Path> files = Disk.list(resolve(asked.place(), asked.folder()), Files::isRegularFile);
+            List<Path> files = Disk.list(resolve(request.place(), request.folder()), Files::isRegularFile);
             return new Listed(
                     files.stream()
                             .map(file -> file.getFileName().toString())
@@ -88,13 +88,13 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
         }
     }
 
-    private Content content(Read asked) {
+    private Content content(Read request) {
         try {
-            Path file = resolve(asked.place(), asked.file());
-            long bytes = FileRanges.length(Files.size(file), asked.offset(), asked.length());
+            Path file = resolve(request.place(), request.file());
+            long bytes = FileRanges.length(Files.size(file), request.offset(), request.length());
             return new Content(
                     bytes,
-                    FileRanges.stream(file, asked.offset(), bytes)
+                    FileRanges.stream(file, request.offset(), bytes)
                             .runWith(StreamRefs.sourceRef(), getContext().getSystem()),
                     "");
         } catch (IOException e) {
@@ -102,23 +102,23 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
         }
     }
 
-    private void store(Store asked) {
+    private void store(Store request) {
         try {
-            Path file = resolve(Place.CHECKPOINTS, asked.file());
+            Path file = resolve(Place.CHECKPOINTS, request.file());
             Files.createDirectories(file.getParent());
-            Path part = file.resolveSibling(file.getFileName() + UNFINISHED);
+            Path part = file.resolveSibling(file.getFileName() + PART_SUFFIX);
             // not on this actor: it must answer other nodes while a large file is forced to disk
-            asked.content()
+            request.content()
                     .getSource()
                     .runWith(FileIO.toPath(part), getContext().getSystem())
                     .handleAsync(
                             (result, failure) -> failure == null
-                                    ? publish(part, file, asked.bytes(), result)
+                                    ? publish(part, file, request.bytes(), result)
                                     : new Stored(failure.toString()),
                             getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking()))
-                    .thenAccept(asked.replyTo()::tell);
+                    .thenAccept(request.replyTo()::tell);
         } catch (IOException e) {
-            asked.replyTo().tell(new Stored(Futures.message(e)));
+            request.replyTo().tell(new Stored(Futures.message(e)));
         }
     }
 

@@ -17,31 +17,31 @@ final class UploadWatchdog {
     private UploadWatchdog() {}
 
     /**
-     * Runs an upload and returns the receiver's reply. Fails if the receiver accepts no bytes for {@code stall}. Also
-     * fails if, after the last byte, no reply arrives within {@code stall} plus ten times the duration of the transfer.
+     * Runs an upload and returns the receiver's reply. Fails if the receiver accepts no bytes for {@code idleTimeout}. Also
+     * fails if, after the last byte, no reply arrives within {@code idleTimeout} plus ten times the duration of the transfer.
      *
      * @param send runs the given source
      */
     static <T> CompletionStage<T> upload(
-            Source<ByteString, ?> bytes, Duration stall, Function<Source<ByteString, ?>, CompletionStage<T>> send) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+            Source<ByteString, ?> bytes, Duration idleTimeout, Function<Source<ByteString, ?>, CompletionStage<T>> send) {
+        CompletableFuture<T> reply = new CompletableFuture<>();
         long startNs = System.nanoTime();
-        Source<ByteString, ?> watched = bytes.backpressureTimeout(stall)
-                .watchTermination((nothing, done) -> done.whenComplete((sent, failure) -> {
+        Source<ByteString, ?> watched = bytes.backpressureTimeout(idleTimeout)
+                .watchTermination((ignored, done) -> done.whenComplete((sent, failure) -> {
                     if (failure != null) {
-                        answer.completeExceptionally(new IOException("the transfer stopped: " + failure, failure));
+                        reply.completeExceptionally(new IOException("the transfer stopped: " + failure, failure));
                     } else {
-                        long syncNs = stall.toNanos() + SYNC_FACTOR * (System.nanoTime() - startNs);
-                        var unused = answer.orTimeout(syncNs, TimeUnit.NANOSECONDS);
+                        long syncNs = idleTimeout.toNanos() + SYNC_FACTOR * (System.nanoTime() - startNs);
+                        var unused = reply.orTimeout(syncNs, TimeUnit.NANOSECONDS);
                     }
                 }));
         send.apply(watched).whenComplete((result, failure) -> {
             if (failure == null) {
-                answer.complete(result);
+                reply.complete(result);
             } else {
-                answer.completeExceptionally(failure);
+                reply.completeExceptionally(failure);
             }
         });
-        return answer;
+        return reply;
     }
 }

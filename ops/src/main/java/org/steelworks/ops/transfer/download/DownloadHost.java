@@ -20,7 +20,7 @@ import org.steelworks.ops.transfer.download.DownloadProtocol.Read;
  * have only older copies of those files, or none.
  */
 public final class DownloadHost {
-    private static final Duration EXPIRE_EVERY = Duration.ofSeconds(30);
+    private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(30);
 
     private DownloadHost() {}
 
@@ -38,7 +38,7 @@ public final class DownloadHost {
             Cancellable expiry = context.getSystem()
                     .scheduler()
                     .scheduleWithFixedDelay(
-                            EXPIRE_EVERY, EXPIRE_EVERY, downloads::expire, context.getExecutionContext());
+                            EXPIRY_INTERVAL, EXPIRY_INTERVAL, downloads::expire, context.getExecutionContext());
             return Behaviors.receive(Command.class)
                     .onMessage(Open.class, open -> {
                         var unused = downloads.open(open).thenAccept(open.replyTo()::tell);

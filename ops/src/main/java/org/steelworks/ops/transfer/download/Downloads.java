@@ -29,11 +29,11 @@ import org.steelworks.ops.transfer.download.DownloadProtocol.Refused;
 /** Opens and reads archives on threads of its own, so that slow disks do not delay the job scheduler. */
 final class Downloads {
     private static final Logger LOG = LoggerFactory.getLogger(Downloads.class);
-    private static final long ANSWER_WITHIN_S = 3;
-    private static final long UNCLAIMED_S = 30;
+    private static final long REPLY_TIMEOUT_S = 3;
+    private static final long RESULT_TTL_S = 30;
     private static final Pending PREPARING = new Pending("the cluster is preparing the download");
     private static final Pending BUSY =
-            new Pending("the cluster is busy with " + OpenArchives.MOST + " other downloads");
+            new Pending("the cluster is busy with " + OpenArchives.MAX_OPEN + " other downloads");
     private static final Refused CHANGED = new Refused(
             Cause.CHANGED, "the job's files have changed since the download started", "Start the download again");
 
@@ -43,7 +43,7 @@ final class Downloads {
     private final Map<Key, CompletableFuture<Answer>> opening = new ConcurrentHashMap<>();
     private final OpenArchives archives = new OpenArchives(System::nanoTime);
     private final DamagedCheckpoints damaged = new DamagedCheckpoints();
-    private final ExecutorService openers = threads(OpenArchives.MOST, "download-open");
+    private final ExecutorService openers = threads(OpenArchives.MAX_OPEN, "download-open");
     private final ExecutorService readers = threads(4, "download-read");
 
     private final ChildTasks tasks;
@@ -65,7 +65,7 @@ final class Downloads {
         Key key = new Key(
                 request.job().id(), request.job().changedMs(), request.name(), request.dtype(), request.version());
         CompletableFuture<Answer> work = opening.get(key);
-        if (work == null && opening.size() >= OpenArchives.MOST) {
+        if (work == null && opening.size() >= OpenArchives.MAX_OPEN) {
             return CompletableFuture.completedFuture(BUSY);
         }
         return claim(key, work == null ? start(key, request) : work);
@@ -76,13 +76,13 @@ final class Downloads {
         opening.put(key, work);
         var unused = work.whenCompleteAsync(
                 (answer, failure) -> opening.remove(key, work),
-                CompletableFuture.delayedExecutor(UNCLAIMED_S, TimeUnit.SECONDS));
+                CompletableFuture.delayedExecutor(RESULT_TTL_S, TimeUnit.SECONDS));
         return work;
     }
 
     private CompletableFuture<Answer> claim(Key key, CompletableFuture<Answer> work) {
         return work.copy()
-                .completeOnTimeout(PREPARING, ANSWER_WITHIN_S, TimeUnit.SECONDS)
+                .completeOnTimeout(PREPARING, REPLY_TIMEOUT_S, TimeUnit.SECONDS)
                 .whenComplete((answer, failure) -> {
                     if (!PREPARING.equals(answer)) {
                         opening.remove(key, work);
@@ -133,11 +133,11 @@ final class Downloads {
             return e.answer();
         } catch (Exception e) {
             // a parser's message quotes the file
-            String why = e instanceof JsonProcessingException ? "a file is malformed" : e.getMessage();
-            LOG.warn("a download failed: {}: {}", e.getClass().getSimpleName(), why);
+            String message = e instanceof JsonProcessingException ? "a file is malformed" : e.getMessage();
+            LOG.warn("a download failed: {}: {}", e.getClass().getSimpleName(), message);
             return new Refused(
                     Cause.UNREADABLE,
-                    "the job's files cannot be read: " + why,
+                    "the job's files cannot be read: " + message,
                     "Ask an administrator to check the job's folder");
         }
     }

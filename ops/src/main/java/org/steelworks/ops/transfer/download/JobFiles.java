@@ -33,13 +33,13 @@ final class JobFiles {
     /** The files, in a folder that is named after the job. The caller closes them. */
     static Contents of(JobView job, ModelFiles models) throws IOException {
         if (!job.trains() && !job.state().ended()) {
-            throw nothing(job);
+            throw noResults(job);
         }
         JobFiles files = new JobFiles(models);
         try {
             files.add(RunKind.ofJob(job.kind()), job.id().value(), new JobFolder(Path.of(job.dir())));
             if (files.contents.files().isEmpty()) {
-                throw nothing(job);
+                throw noResults(job);
             }
             return files.contents;
         } catch (IOException | RuntimeException e) {
@@ -49,79 +49,79 @@ final class JobFiles {
         }
     }
 
-    private static DownloadRefusal nothing(JobView job) {
-        String what = "job " + job.id() + " has no " + (job.trains() ? "checkpoint" : "results");
+    private static DownloadRefusal noResults(JobView job) {
+        String message = "job " + job.id() + " has no " + (job.trains() ? "checkpoint" : "results");
         String state = job.state().name().toLowerCase(Locale.ROOT);
         return job.state().ended()
                 ? new DownloadRefusal(
                         Cause.NOTHING_YET,
-                        what + " in " + job.dir() + "; its state is " + state,
+                        message + " in " + job.dir() + "; its state is " + state,
                         "Run steel logs " + job.id() + " to see how it ended")
                 : new DownloadRefusal(
                         Cause.NOTHING_YET,
-                        what + " yet; its state is " + state,
+                        message + " yet; its state is " + state,
                         "Try again later, or use steel download --wait to wait until the job ends");
     }
 
-    private void add(RunKind kind, String into, JobFolder folder) throws IOException {
+    private void add(RunKind kind, String archiveDir, JobFolder folder) throws IOException {
         switch (kind) {
-            case PRETRAIN, SFT, DPO, GRPO -> models.addTo(contents, into, folder);
-            case PREPARE -> addDocuments(into, folder);
-            case EVAL -> addScores(into, folder);
+            case PRETRAIN, SFT, DPO, GRPO -> models.addTo(contents, archiveDir, folder);
+            case PREPARE -> addDocuments(archiveDir, folder);
+            case EVAL -> addScores(archiveDir, folder);
             case VERIFY -> {
                 Path verdicts = folder.resolve("verification.json");
                 if (Files.exists(verdicts)) {
-                    addFile(into, folder.root(), verdicts);
+                    addFile(archiveDir, folder.root(), verdicts);
                 }
             }
-            case PIPELINE -> addStages(into, folder);
+            case PIPELINE -> addStages(archiveDir, folder);
         }
     }
 
     /** The report is written last, and lists the other files. */
-    private void addDocuments(String into, JobFolder folder) throws IOException {
+    private void addDocuments(String archiveDir, JobFolder folder) throws IOException {
         JobFolder out = new JobFolder(folder.configured("/prepare/out", ""));
         Path file = out.resolve(REPORT);
         Optional<PrepareReport> report = ReportFile.read(out.root());
         if (report.isPresent()) {
             for (PrepareReport.Output output : report.get().outputs()) {
-                addFile(into, out.root(), out.resolve(output.file()));
+                addFile(archiveDir, out.root(), out.resolve(output.file()));
             }
-            addFile(into, out.root(), file);
+            addFile(archiveDir, out.root(), file);
         }
     }
 
-    private void addScores(String into, JobFolder folder) throws IOException {
+    private void addScores(String archiveDir, JobFolder folder) throws IOException {
         Path results = folder.resolve("results");
         for (Path file : folder.files(results, 2)) {
             if (file.getFileName().toString().matches("results_.*\\.json|samples_.*\\.jsonl")) {
-                addFile(into, results, file);
+                addFile(archiveDir, results, file);
             }
         }
     }
 
     /** Each stage has a folder such as {@code 2-sft}. */
-    private void addStages(String into, JobFolder folder) throws IOException {
+    private void addStages(String archiveDir, JobFolder folder) throws IOException {
         for (String name : JobFolder.names(folder.root())) {
             for (RunKind kind : List.of(RunKind.values())) {
                 if (name.matches("[0-9]+-" + kind.key())) {
                     int before = contents.files().size();
-                    add(kind, into + "/" + name, new JobFolder(folder.resolve(name)));
+                    add(kind, archiveDir + "/" + name, new JobFolder(folder.resolve(name)));
                     if (contents.files().size() == before) {
-                        contents.note(into + "/" + name + ": this stage has no results");
+                        contents.note(archiveDir + "/" + name + ": this stage has no results");
                     }
                 }
             }
         }
     }
 
-    private void addFile(String into, Path base, Path file) throws IOException {
+    private void addFile(String archiveDir, Path base, Path file) throws IOException {
         if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
             throw new IOException(file + " is missing or is not a regular file");
         }
         String name = base.relativize(file).toString();
         long modified = Files.getLastModifiedTime(file).toMillis();
         Store.Input input = contents.hold(new DirectoryStore(base).open(name));
-        contents.add(into, new ExportFile(name, input.size(), input::read), Long.toString(modified));
+        contents.add(archiveDir, new ExportFile(name, input.size(), input::read), Long.toString(modified));
     }
 }

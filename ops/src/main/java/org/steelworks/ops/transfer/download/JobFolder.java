@@ -58,13 +58,13 @@ record JobFolder(Path root) {
         }
     }
 
-    /** The folder that the job's recipe names at a JSON pointer, or else {@code otherwise}. */
-    Path configured(String pointer, String otherwise) throws IOException {
+    /** The folder that the job's recipe names at a JSON pointer, or else {@code fallback}. */
+    Path configured(String pointer, String fallback) throws IOException {
         Path recipe = resolve(RunFolder.RECIPE);
-        String named = Files.isRegularFile(recipe)
+        String configuredPath = Files.isRegularFile(recipe)
                 ? YAML.readTree(recipe.toFile()).at(pointer).textValue()
                 : null;
-        return resolve(named == null ? otherwise : named);
+        return resolve(configuredPath == null ? fallback : configuredPath);
     }
 
     private static void refuseLink(Path path) {

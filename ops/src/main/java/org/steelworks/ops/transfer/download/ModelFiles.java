@@ -35,8 +35,8 @@ import org.steelworks.ops.run.files.RunTokenizer;
  * @param confined whether a missing base model is fetched without the node's hub token
  */
 record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolean confined) {
-    /** Adds the export under the folder {@code into}. Adds nothing if the run has no checkpoint. */
-    void addTo(Contents contents, String into, JobFolder run) throws IOException {
+    /** Adds the export under the folder {@code archiveDir}. Adds nothing if the run has no checkpoint. */
+    void addTo(Contents contents, String archiveDir, JobFolder run) throws IOException {
         Path checkpoints = run.configured("/checkpoint/dir", CheckpointLocation.FOLDER);
         run.resolve(StepLedgerFile.FILE);
         // given the run's folder, the search also skips checkpoints that a later chapter superseded
@@ -49,7 +49,7 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
             try {
                 found = CheckpointLocation.newest(searched, checkpoint -> damaged.get(identity(checkpoint)));
                 new RecordedModels(confined).fetch(RecordedModels.missingBase(searched), note -> {});
-                model = contents.hold(ModelFolder.checking(found));
+                model = contents.hold(ModelFolder.openVerifying(found));
             } catch (NoSuchFileException | FormatException e) {
                 if (!before.equals(JobFolder.names(checkpoints))) {
                     // the run replaced its checkpoint during the search
@@ -61,29 +61,29 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
                 }
                 return;
             }
-            add(contents, into, run, model, found.checkpoint());
+            add(contents, archiveDir, run, model, found.checkpoint());
             return;
         }
     }
 
-    private void add(Contents contents, String into, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
+    private void add(Contents contents, String archiveDir, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
             throws IOException {
-        model.notes().forEach(note -> contents.note(into + ": " + note));
+        model.notes().forEach(note -> contents.note(archiveDir + ": " + note));
         contents.note(
-                into + ": the model of step " + checkpoint.manifest().facts().step());
+                archiveDir + ": the model of step " + checkpoint.manifest().facts().step());
         Path tokenizer = run.resolve(RunTokenizer.FOLDER);
         run.files(tokenizer, 1);
         ModelUsage usage = ModelUsage.PRETRAINED;
         if (ExportDetails.hasTokenizer(tokenizer)) {
             model.checkTokenizer(tokenizer);
-            usage = usage(contents, into, run, tokenizer);
+            usage = usage(contents, archiveDir, run, tokenizer);
         } else {
-            contents.note(into + ": the model has no tokenizer, because the job's folder has none");
+            contents.note(archiveDir + ": the model has no tokenizer, because the job's folder has none");
             tokenizer = null;
         }
         run.files(run.resolve(RunLicence.FOLDER), 1);
         ModelLicence licence = RunLicence.insideRun(run.root(), model.spec()).orElseGet(() -> {
-            contents.note(into + ": " + ExportDetails.UNKNOWN_LICENCE);
+            contents.note(archiveDir + ": " + ExportDetails.UNKNOWN_LICENCE);
             return ModelLicence.NONE;
         });
         ModelExport.Settings settings = new ModelExport.Settings(
@@ -100,16 +100,16 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
             }
         };
         for (ExportFile file : new ModelExport(settings, usage).files(model.spec(), weights)) {
-            contents.add(into, file, file.name().endsWith(".safetensors") ? identity : digest(file));
+            contents.add(archiveDir, file, file.name().endsWith(".safetensors") ? identity : digest(file));
         }
     }
 
-    private static ModelUsage usage(Contents contents, String into, JobFolder run, Path tokenizer) throws IOException {
+    private static ModelUsage usage(Contents contents, String archiveDir, JobFolder run, Path tokenizer) throws IOException {
         boolean recorded = Files.exists(run.resolve("examples/prompt.json"));
         run.resolve("examples/rows.json");
         Optional<TrainedPrompt> prompt = TrainedPrompt.insideRun(tokenizer);
         if (prompt.isPresent() && !recorded) {
-            contents.note(into + ": generation_config.json has default settings, because an earlier version of"
+            contents.note(archiveDir + ": generation_config.json has default settings, because an earlier version of"
                     + " Steelworks did not copy those of the starting model into the job's folder");
         }
         return prompt.isEmpty() ? ModelUsage.PRETRAINED : prompt.get().usage(tokenizer);

@@ -16,10 +16,10 @@ import org.steelworks.core.id.JobId;
  * transfer can resume even if the run has deleted the checkpoint since. Thread-safe.
  */
 final class OpenArchives {
-    static final int MOST = 8;
-    static final Duration KEPT = Duration.ofMinutes(5);
+    static final int MAX_OPEN = 8;
+    static final Duration RETENTION = Duration.ofMinutes(5);
     /** An archive that has been unused this long may be evicted for a new one. */
-    static final Duration IDLE = Duration.ofSeconds(10);
+    static final Duration EVICTABLE_AFTER = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(OpenArchives.class);
 
@@ -39,7 +39,7 @@ final class OpenArchives {
     boolean add(JobId job, Archive archive) {
         String version = archive.facts().version();
         if (use(version) == null && isFull()) {
-            closeUnused(IDLE, 1);
+            closeUnused(EVICTABLE_AFTER, 1);
         }
         synchronized (this) {
             if (!open.containsKey(version) && !isFull()) {
@@ -52,52 +52,52 @@ final class OpenArchives {
     }
 
     private synchronized boolean isFull() {
-        return closed || open.size() >= MOST;
+        return closed || open.size() >= MAX_OPEN;
     }
 
     /** Returns the archive and marks it as used, or returns null if that version is not open. */
     synchronized Archive use(String version) {
-        Held held = open.remove(version);
-        if (held == null) {
+        Held entry = open.remove(version);
+        if (entry == null) {
             return null;
         }
-        open.put(version, new Held(held.job(), held.archive(), nanoTime.getAsLong()));
-        return held.archive();
+        open.put(version, new Held(entry.job(), entry.archive(), nanoTime.getAsLong()));
+        return entry.archive();
     }
 
     /** Returns null if that version is not open or belongs to another job. */
     synchronized Archive use(JobId job, String version) {
-        Held held = open.get(version);
-        return held != null && held.job().equals(job) ? use(version) : null;
+        Held entry = open.get(version);
+        return entry != null && entry.job().equals(job) ? use(version) : null;
     }
 
     void remove(String version) {
-        Held held;
+        Held entry;
         synchronized (this) {
-            held = open.remove(version);
+            entry = open.remove(version);
         }
-        if (held != null) {
-            close(held.archive());
+        if (entry != null) {
+            close(entry.archive());
         }
     }
 
     /** Closes the archives that nobody has resumed in time. */
     void expire() {
-        closeUnused(KEPT, MOST);
+        closeUnused(RETENTION, MAX_OPEN);
     }
 
     void close() {
         synchronized (this) {
             closed = true;
         }
-        closeUnused(Duration.ZERO, MOST);
+        closeUnused(Duration.ZERO, MAX_OPEN);
     }
 
-    private void closeUnused(Duration unused, int most) {
+    private void closeUnused(Duration minIdle, int limit) {
         List<String> versions = new ArrayList<>();
         synchronized (this) {
-            open.forEach((version, held) -> {
-                if (versions.size() < most && nanoTime.getAsLong() - held.usedNs() >= unused.toNanos()) {
+            open.forEach((version, entry) -> {
+                if (versions.size() < limit && nanoTime.getAsLong() - entry.usedNs() >= minIdle.toNanos()) {
                     versions.add(version);
                 }
             });

@@ -20,21 +20,21 @@ final class TarArchive implements Archive {
     private final TreeMap<Long, ExportFile> parts = new TreeMap<>();
 
     private final Contents contents;
-    private final Opened facts;
+    private final Opened metadata;
 
     /** Takes ownership of the contents. */
     TarArchive(Contents contents) throws IOException {
         this.contents = contents;
-        long at = 0;
+        long offset = 0;
         for (ExportFile file : contents.files()) {
-            at = append(append(at, ExportFile.of(file.name(), header(file))), file);
+            offset = append(append(offset, ExportFile.of(file.name(), header(file))), file);
         }
-        this.facts = new Opened(contents.version(), at + 2 * RECORD, contents.notes());
+        this.metadata = new Opened(contents.version(), offset + 2 * RECORD, contents.notes());
     }
 
-    private long append(long at, ExportFile part) {
-        parts.put(at, part);
-        return at + (part.size() + RECORD - 1) / RECORD * RECORD;
+    private long append(long offset, ExportFile part) {
+        parts.put(offset, part);
+        return offset + (part.size() + RECORD - 1) / RECORD * RECORD;
     }
 
     private static byte[] header(ExportFile file) throws IOException {
@@ -52,12 +52,12 @@ final class TarArchive implements Archive {
 
     @Override
     public Opened facts() {
-        return facts;
+        return metadata;
     }
 
     @Override
     public byte[] block(long offset) throws IOException {
-        byte[] block = new byte[(int) Math.min(DownloadProtocol.BLOCK_BYTES, facts.bytes() - offset)];
+        byte[] block = new byte[(int) Math.min(DownloadProtocol.BLOCK_BYTES, metadata.bytes() - offset)];
         long end = offset + block.length;
         synchronized (this) {
             for (Map.Entry<Long, ExportFile> part :

@@ -100,11 +100,11 @@ final class FileUploads {
                 addTree(entry, files, uploads);
             }
         } else if (Files.exists(path)) {
-            files.add(whole(regular(path), uploads));
+            files.add(wholeFile(requireRegularFile(path), uploads));
         }
     }
 
-    private StoredFile whole(Path file, Map<S3Url, Path> uploads) throws IOException {
+    private StoredFile wholeFile(Path file, Map<S3Url, Path> uploads) throws IOException {
         String name = dir.relativize(file).toString();
         if (!MirrorNames.isAllowed(name)) {
             throw new IOException(file + " has a name that a mirror cannot hold: rename or delete it");
@@ -124,18 +124,18 @@ final class FileUploads {
     }
 
     /** The manifest comes last, so that the folder is a valid checkpoint for other tools too. */
-    StoredCheckpoint checkpoint(long step, Path place, CheckpointFolder checkpoint) throws IOException {
-        Path manifest = place.resolve(Manifest.FILE);
+    StoredCheckpoint checkpoint(long step, Path checkpointDir, CheckpointFolder checkpoint) throws IOException {
+        Path manifest = checkpointDir.resolve(Manifest.FILE);
         StoredCheckpoint entry = new StoredCheckpoint(
                 step,
-                Files.exists(place.resolve(CheckpointPublisher.TIMED)),
+                Files.exists(checkpointDir.resolve(CheckpointPublisher.TIMED)),
                 revision,
                 checkpoint.bytes() + Files.size(manifest),
                 sha256(manifest));
         S3Url folder = store.url().resolve(entry.key());
         Map<S3Url, Path> parts = new HashMap<>();
         for (String name : checkpoint.manifest().files().keySet()) {
-            parts.put(folder.resolve(name), regular(place.resolve(name)));
+            parts.put(folder.resolve(name), requireRegularFile(checkpointDir.resolve(name)));
         }
         store.storage().uploadAll(parts, bytes -> {});
         store.storage().upload(manifest, folder.resolve(Manifest.FILE));
@@ -149,10 +149,10 @@ final class FileUploads {
     }
 
     private static FileChannel open(Path file) throws IOException {
-        return FileChannel.open(regular(file), LinkOption.NOFOLLOW_LINKS);
+        return FileChannel.open(requireRegularFile(file), LinkOption.NOFOLLOW_LINKS);
     }
 
-    private static Path regular(Path file) throws IOException {
+    private static Path requireRegularFile(Path file) throws IOException {
         if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                 .isRegularFile()) {
             throw new IOException(

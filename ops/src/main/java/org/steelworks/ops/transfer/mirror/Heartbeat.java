@@ -27,23 +27,23 @@ final class Heartbeat implements AutoCloseable {
 
     private final MirrorStore store;
     private final S3Url key;
-    private final Duration every;
-    private final ScheduledExecutorService thread =
+    private final Duration interval;
+    private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(Daemons.named("steel-mirror-heartbeat"));
     private boolean started;
 
-    Heartbeat(MirrorStore store, MirrorIndex.Writer writer, Duration every) {
+    Heartbeat(MirrorStore store, MirrorIndex.Writer writer, Duration interval) {
         this.store = store;
         this.key = store.url().resolve("heartbeat-" + writer.id());
-        this.every = every;
+        this.interval = interval;
     }
 
     void start() throws IOException {
         if (!started) {
             beat();
             started = true;
-            var unused = thread.scheduleWithFixedDelay(
-                    this::beatAgain, every.toMillis(), every.toMillis(), TimeUnit.MILLISECONDS);
+            var unused = executor.scheduleWithFixedDelay(
+                    this::beatAgain, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
@@ -73,7 +73,7 @@ final class Heartbeat implements AutoCloseable {
 
     private Optional<String> etagAfterNextBeat() throws IOException {
         try {
-            return thread.schedule(this::etag, every.toMillis(), TimeUnit.MILLISECONDS)
+            return executor.schedule(this::etag, interval.toMillis(), TimeUnit.MILLISECONDS)
                     .get();
         } catch (InterruptedException e) {
             throw interrupted();
@@ -88,9 +88,9 @@ final class Heartbeat implements AutoCloseable {
 
     /** Stops beating and deletes the object, so that the next writer does not wait. */
     void remove() throws IOException {
-        thread.shutdown();
+        executor.shutdown();
         try {
-            thread.awaitTermination(every.toMillis(), TimeUnit.MILLISECONDS);
+            executor.awaitTermination(interval.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             throw interrupted();
         }
@@ -103,12 +103,12 @@ final class Heartbeat implements AutoCloseable {
     }
 
     /** Refuses a mirror whose writer is alive. */
-    static void requireIdle(MirrorStore store, MirrorIndex.Writer writer, Duration every) throws IOException {
-        try (Heartbeat other = new Heartbeat(store, writer, every)) {
+    static void requireIdle(MirrorStore store, MirrorIndex.Writer writer, Duration interval) throws IOException {
+        try (Heartbeat other = new Heartbeat(store, writer, interval)) {
             if (other.isAlive()) {
                 throw new MirrorConflict(
                         store.url(),
-                        "is in use by the run in " + writer.place()
+                        "is in use by the run in " + writer.location()
                                 + ", which is still running. Two runs cannot share a mirror: stop that run, or give this run another mirror");
             }
             other.remove();
@@ -117,6 +117,6 @@ final class Heartbeat implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -43,9 +43,9 @@ final class LocalCheckpoints {
     LocalCheckpoints(Path folder) throws IOException {
         this.folder = folder;
         this.held = folder.resolve("mirror-" + UUID.randomUUID() + ".tmp");
-        for (Path left :
+        for (Path leftover :
                 Disk.list(folder, path -> path.getFileName().toString().matches("mirror-[0-9a-f-]{36}\\.tmp"))) {
-            Disk.delete(left);
+            Disk.delete(leftover);
         }
     }
 
@@ -60,8 +60,8 @@ final class LocalCheckpoints {
             }
             try {
                 Path manifest = checkpoint.resolve(Manifest.FILE);
-                BasicFileAttributes facts = Files.readAttributes(manifest, BasicFileAttributes.class);
-                Stamp stamp = new Stamp(Long.parseLong(name.group(1)), facts.fileKey(), facts.lastModifiedTime());
+                BasicFileAttributes attributes = Files.readAttributes(manifest, BasicFileAttributes.class);
+                Stamp stamp = new Stamp(Long.parseLong(name.group(1)), attributes.fileKey(), attributes.lastModifiedTime());
                 if (!digests.containsKey(stamp)) {
                     digests.put(stamp, FileUploads.sha256(manifest));
                 }
@@ -104,9 +104,9 @@ final class LocalCheckpoints {
     }
 
     /** Reads a checkpoint in full, because a damaged one must not replace an intact one in the mirror. Empty if it is damaged. */
-    Optional<CheckpointFolder> verified(long step, Path place) throws IOException {
+    Optional<CheckpointFolder> verified(long step, Path checkpointDir) throws IOException {
         try {
-            CheckpointFolder checkpoint = CheckpointFolder.open(new DirectoryStore(place), "");
+            CheckpointFolder checkpoint = CheckpointFolder.open(new DirectoryStore(checkpointDir), "");
             checkpoint.verify();
             return Optional.of(checkpoint);
         } catch (FormatException e) {

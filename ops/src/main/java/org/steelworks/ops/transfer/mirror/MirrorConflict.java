@@ -7,7 +7,7 @@ import org.steelworks.core.s3.S3Url;
 public final class MirrorConflict extends IOException {
     private static final long serialVersionUID = 1L;
 
-    MirrorConflict(S3Url mirror, String why) {
-        super("checkpoint.mirror " + mirror + " " + why);
+    MirrorConflict(S3Url mirror, String reason) {
+        super("checkpoint.mirror " + mirror + " " + reason);
     }
 }

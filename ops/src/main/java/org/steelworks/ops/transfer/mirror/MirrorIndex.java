@@ -45,7 +45,7 @@ record MirrorIndex(
             Stream.of(owner, id, node, dir).forEach(Objects::requireNonNull);
         }
 
-        String place() {
+        String location() {
             return (dir + (node.isEmpty() ? "" : " on node " + node)).replaceAll("\\p{Cc}", "?");
         }
     }
@@ -107,13 +107,13 @@ record MirrorIndex(
 
     /** Returns the revision in an object key, or empty if the key is not in a revision folder. */
     static Optional<Long> revisionOf(String key) {
-        Matcher found = REVISION.matcher(key);
-        return found.lookingAt() ? Optional.of(Long.parseLong(found.group(1))) : Optional.empty();
+        Matcher matcher = REVISION.matcher(key);
+        return matcher.lookingAt() ? Optional.of(Long.parseLong(matcher.group(1))) : Optional.empty();
     }
 
     MirrorIndex next(
-            Writer by, List<StoredFile> newFiles, List<Long> newChapters, List<StoredCheckpoint> newCheckpoints) {
-        return new MirrorIndex(FORMAT, revision + 1, by, newFiles, newChapters, newCheckpoints);
+            Writer newWriter, List<StoredFile> newFiles, List<Long> newChapters, List<StoredCheckpoint> newCheckpoints) {
+        return new MirrorIndex(FORMAT, revision + 1, newWriter, newFiles, newChapters, newCheckpoints);
     }
 
     Optional<StoredFile> file(String name) {

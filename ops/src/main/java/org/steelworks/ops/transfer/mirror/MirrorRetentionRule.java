@@ -44,18 +44,18 @@ final class MirrorRetentionRule {
             int keep,
             long keepEvery) {
         List<StoredCheckpoint> valid = stored.stream()
-                .filter(one -> one.manifest().equals(local.get(one.step())) || !withdrawn.test(one.step()))
+                .filter(checkpoint -> checkpoint.manifest().equals(local.get(checkpoint.step())) || !withdrawn.test(checkpoint.step()))
                 .toList();
-        List<Long> old = RetentionRule.decide(
+        List<Long> expired = RetentionRule.decide(
                         valid.stream()
-                                .map(one -> new RetentionRule.Published(one.step(), true, one.timed()))
+                                .map(checkpoint -> new RetentionRule.Published(checkpoint.step(), true, checkpoint.timed()))
                                 .toList(),
                         keep,
                         step -> local.containsKey(step)
                                 || pinned.contains(step)
                                 || (keepEvery > 0 && step % keepEvery == 0))
                 .delete();
-        return valid.stream().filter(one -> !old.contains(one.step())).toList();
+        return valid.stream().filter(checkpoint -> !expired.contains(checkpoint.step())).toList();
     }
 
     /**

@@ -47,10 +47,10 @@ record MirrorStore(S3Storage storage, S3Url url) {
             }
             return JSON.treeToValue(tree, MirrorIndex.class);
         } catch (JsonProcessingException e) {
-            String why =
+            String detail =
                     e.getCause() instanceof IllegalArgumentException refused ? " (" + refused.getMessage() + ")" : "";
             throw new IOException(
-                    url.resolve(INDEX) + " is damaged" + why + ": restore that object, or name another mirror", e);
+                    url.resolve(INDEX) + " is damaged" + detail + ": restore that object, or name another mirror", e);
         }
     }
 
@@ -74,8 +74,8 @@ record MirrorStore(S3Storage storage, S3Url url) {
                 throw e;
             }
             // avoid endless retries if the server rejects a precondition that actually holds
-            Optional<Version> now = read();
-            if (Objects.equals(before.etag(), now.map(Version::etag).orElse(null))) {
+            Optional<Version> current = read();
+            if (Objects.equals(before.etag(), current.map(Version::etag).orElse(null))) {
                 throw e;
             }
             return false;

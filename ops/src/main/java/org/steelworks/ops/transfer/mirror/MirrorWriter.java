@@ -126,7 +126,7 @@ public final class MirrorWriter implements AutoCloseable {
                                 != file.blocks().get(i).bytes()))
                 .forEach(file -> lost.add(file.name()));
         List<StoredCheckpoint> intact = index.checkpoints().stream()
-                .filter(one -> one.step() <= lastIntact && bytes.getOrDefault(one.key(), -1L) >= one.bytes())
+                .filter(checkpoint -> checkpoint.step() <= lastIntact && bytes.getOrDefault(checkpoint.key(), -1L) >= checkpoint.bytes())
                 .toList();
         return index.next(self, index.files(), index.chapters(), intact);
     }
@@ -139,7 +139,7 @@ public final class MirrorWriter implements AutoCloseable {
             return OptionalLong.of(0);
         }
         NavigableMap<Long, String> missing = new TreeMap<>(local);
-        index.checkpoints().forEach(one -> missing.remove(one.step(), one.manifest()));
+        index.checkpoints().forEach(checkpoint -> missing.remove(checkpoint.step(), checkpoint.manifest()));
         Path held = missing.isEmpty() ? null : checkpoints.hold(missing.lastKey());
         Map<String, Long> logs = LogFiles.lengths(mirror.dir());
         if (!checkpoints.list().equals(local)) {
@@ -167,7 +167,7 @@ public final class MirrorWriter implements AutoCloseable {
             if (intact.isEmpty()) {
                 return OptionalLong.empty();
             }
-            stored.removeIf(one -> one.step() == step);
+            stored.removeIf(checkpoint -> checkpoint.step() == step);
             stored.add(uploads.checkpoint(step, held, intact.get()));
         }
         LongPredicate withdrawn = step -> checkpoints.isSetAside(step) || step > lastSharedStep;

@@ -37,7 +37,7 @@ final class OwnerRule {
 
     /** The text of a {@link MirrorConflict}, which follows the mirror's URL. */
     static String refusal(MirrorIndex index) {
-        return "belongs to the run in " + index.writer().place() + ", which has mirrored "
+        return "belongs to the run in " + index.writer().location() + ", which has mirrored "
                 + (index.newestStep() == 0 ? "no checkpoint yet" : "step " + index.newestStep())
                 + ". Two runs cannot share a mirror: give this run another one, or continue that run in an empty folder"
                 + " with steel train RECIPE --dir EMPTY --resume";

@@ -164,13 +164,13 @@ public final class RunMirror implements Consumer<RunNews>, AutoCloseable {
         if (!closed && (last || pauseMs == 0 || System.nanoTime() - reportedNs >= REPORT_AGAIN_NS)) {
             reportedNs = System.nanoTime();
             LOG.warn("{} is not mirrored to {}", mirror.dir(), mirror.url(), failure);
-            String why = Futures.message(failure);
+            String message = Futures.message(failure);
             report(
                     RunNotice.Type.MIRROR_FAILED,
                     -1,
                     last
-                            ? ReasonCode.MIRROR_LEFT_BEHIND.of(mirror.url(), why, mirror.dir())
-                            : ReasonCode.MIRROR_RETRIED.of(mirror.url(), why));
+                            ? ReasonCode.MIRROR_LEFT_BEHIND.of(mirror.url(), message, mirror.dir())
+                            : ReasonCode.MIRROR_RETRIED.of(mirror.url(), message));
         }
         pauseMs = Math.min(MAX_PAUSE_MS, Math.max(mirror.heartbeat().toMillis(), 2 * pauseMs));
     }

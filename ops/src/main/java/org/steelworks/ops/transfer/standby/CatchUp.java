@@ -26,7 +26,7 @@ public record CatchUp(ActorSystem<?> system, Path dir, StandbyBook book) impleme
         }
         String run = dir.relativize(folder).toString();
         Cluster cluster = Cluster.get(system);
-        book.catchesUp(run, true);
+        book.setCatchingUp(run, true);
         try {
             for (Member other : cluster.state().getMembers()) {
                 if (other.hasRole("control")
@@ -36,7 +36,7 @@ public record CatchUp(ActorSystem<?> system, Path dir, StandbyBook book) impleme
                 }
             }
         } finally {
-            book.catchesUp(run, false);
+            book.setCatchingUp(run, false);
         }
     }
 

@@ -43,29 +43,29 @@ record FolderCopy(Path dir, Source source) {
     /** Files that grow with a run, and change only at their end. */
     private static final Pattern LOGS = Pattern.compile("(ledger|metrics|events)\\.jsonl|tensorboard/.*");
 
-    private static final int REPAIRED_BYTES = JobsFolder.PIECE / 2;
+    private static final int REPAIRED_BYTES = JobsFolder.PIECE_BYTES / 2;
     private static final Pattern CHECKPOINT = Pattern.compile("step-\\d+");
 
     /** Copies the run's top-level files, such as the ledger, metrics, events, recipe and data record. */
-    void records(String run) throws IOException {
+    void copyRecords(String run) throws IOException {
         // read the local ledger first, so that the concurrent copier's writes are not mistaken for newer steps
-        FileFacts own = ownLedger(run);
+        FileFacts local = localLedger(run);
         List<FileFacts> files = all(run, false);
-        if (isAhead(own, ledger(files))) {
+        if (isAhead(local, ledger(files))) {
             throw new IOException("the copy of " + run + " here has later steps and is left unchanged");
         }
         try (FolderLock lock = lock(run)) {
             for (FileFacts file : files) {
-                bring(run, file);
+                copyFile(run, file);
             }
         }
     }
 
     /** Copies the run's subfolders, newest checkpoint first. */
-    void rest(String run) throws IOException {
-        Set<String> checkpoints = bringAll(run);
+    void copySubfolders(String run) throws IOException {
+        Set<String> checkpoints = copyAll(run);
         if (!checkpoints.isEmpty()) {
-            letGo(run, checkpoints);
+            deleteRemovedCheckpoints(run, checkpoints);
         }
     }
 
@@ -76,7 +76,7 @@ record FolderCopy(Path dir, Source source) {
      * @return whether the source was ahead
      */
     boolean catchUp(String run) throws IOException {
-        if (!isAhead(ledger(all(run, false)), ownLedger(run))) {
+        if (!isAhead(ledger(all(run, false)), localLedger(run))) {
             return false;
         }
         for (String checkpoint : all(run, true).stream().map(FileFacts::name).toList()) {
@@ -86,7 +86,7 @@ record FolderCopy(Path dir, Source source) {
                 Disk.delete(dir.resolve(run).resolve(doubted.group(1)));
             }
         }
-        bringAll(run);
+        copyAll(run);
         return true;
     }
 
@@ -97,14 +97,14 @@ record FolderCopy(Path dir, Source source) {
         return ledger.bytes() > other.bytes() && ledger.modifiedMs() > other.modifiedMs();
     }
 
-    private static FileFacts ledger(List<FileFacts> records) {
-        return records.stream()
+    private static FileFacts ledger(List<FileFacts> files) {
+        return files.stream()
                 .filter(file -> file.name().equals(StepLedgerFile.FILE))
                 .findAny()
                 .orElse(NO_LEDGER);
     }
 
-    private FileFacts ownLedger(String run) throws IOException {
+    private FileFacts localLedger(String run) throws IOException {
         Path file = dir.resolve(run).resolve(StepLedgerFile.FILE);
         return Files.exists(file)
                 ? new FileFacts(
@@ -115,27 +115,27 @@ record FolderCopy(Path dir, Source source) {
     }
 
     /** @return the names of the source's checkpoints */
-    private Set<String> bringAll(String run) throws IOException {
+    private Set<String> copyAll(String run) throws IOException {
         List<FileFacts> files = all(run, true);
-        records(run); // as at the source, a checkpoint may appear only after the ledger has its steps
+        copyRecords(run); // as at the source, a checkpoint may appear only after the ledger has its steps
         TreeMap<String, List<FileFacts>> checkpoints = new TreeMap<>(Comparator.reverseOrder());
         for (FileFacts file : files) {
             Path name = Path.of(file.name());
-            boolean ofCheckpoint = name.getNameCount() > 2
+            boolean inCheckpoint = name.getNameCount() > 2
                     && name.startsWith(CheckpointLocation.FOLDER)
                     && CHECKPOINT.matcher(name.getName(1).toString()).matches();
-            if (ofCheckpoint) {
+            if (inCheckpoint) {
                 checkpoints
                         .computeIfAbsent(name.getName(1).toString(), folder -> new ArrayList<>())
                         .add(file);
             } else {
                 try (FolderLock lock = lock(run)) {
-                    bring(run, file);
+                    copyFile(run, file);
                 }
             }
         }
         for (Map.Entry<String, List<FileFacts>> checkpoint : checkpoints.entrySet()) {
-            bringCheckpoint(run, checkpoint.getKey(), checkpoint.getValue());
+            copyCheckpoint(run, checkpoint.getKey(), checkpoint.getValue());
         }
         return checkpoints.keySet();
     }
@@ -144,57 +144,57 @@ record FolderCopy(Path dir, Source source) {
         return FolderLock.borrow(Files.createDirectories(dir.resolve(run)), LOCK_WAIT_NS);
     }
 
-    private List<FileFacts> all(String run, boolean within) throws IOException {
+    private List<FileFacts> all(String run, boolean subfolders) throws IOException {
         List<FileFacts> files = new ArrayList<>();
-        List<FileFacts> page = source.files(run, within, "");
+        List<FileFacts> page = source.files(run, subfolders, "");
         while (!page.isEmpty()) {
             files.addAll(page);
-            page = source.files(run, within, page.get(page.size() - 1).name());
+            page = source.files(run, subfolders, page.get(page.size() - 1).name());
         }
         return files;
     }
 
     // ---- one file
 
-    private void bring(String run, FileFacts file) throws IOException {
-        Path to = dir.resolve(run).resolve(file.name());
-        long has = Files.isRegularFile(to) ? Files.size(to) : 0;
-        boolean same = has == file.bytes()
-                && Files.exists(to)
-                && Files.getLastModifiedTime(to).toMillis() == file.modifiedMs();
+    private void copyFile(String run, FileFacts file) throws IOException {
+        Path target = dir.resolve(run).resolve(file.name());
+        long localBytes = Files.isRegularFile(target) ? Files.size(target) : 0;
+        boolean same = localBytes == file.bytes()
+                && Files.exists(target)
+                && Files.getLastModifiedTime(target).toMillis() == file.modifiedMs();
         if (same) {
             return;
         }
         String name = run + "/" + file.name();
-        boolean complete = has > 0 && has < file.bytes() && add(name, to, file.bytes());
-        if (!complete && LOGS.matcher(file.name()).matches() && has > REPAIRED_BYTES) {
-            complete = repairEnd(name, to) && add(name, to, file.bytes());
+        boolean complete = localBytes > 0 && localBytes < file.bytes() && appendMissing(name, target, file.bytes());
+        if (!complete && LOGS.matcher(file.name()).matches() && localBytes > REPAIRED_BYTES) {
+            complete = repairEnd(name, target) && appendMissing(name, target, file.bytes());
         }
         if (!complete) {
-            Files.createDirectories(to.getParent());
-            Path aside = to.resolveSibling(to.getFileName() + UNFINISHED);
-            Files.deleteIfExists(aside);
-            if (!add(name, aside, file.bytes())) {
+            Files.createDirectories(target.getParent());
+            Path temporary = target.resolveSibling(target.getFileName() + UNFINISHED);
+            Files.deleteIfExists(temporary);
+            if (!appendMissing(name, temporary, file.bytes())) {
                 throw new IOException(name + " was rewritten while it was copied");
             }
-            Disk.rename(aside, to);
+            Disk.rename(temporary, target);
         }
-        Files.setLastModifiedTime(to, FileTime.fromMillis(file.modifiedMs()));
+        Files.setLastModifiedTime(target, FileTime.fromMillis(file.modifiedMs()));
     }
 
     /**
      * Replaces a log's tail with the source's. After a failover, the last lines may come from the previous coordinator.
      * Truncates only from the first differing byte. Returns false if the files differ before the tail.
      */
-    private boolean repairEnd(String name, Path to) throws IOException {
-        try (FileChannel channel = FileChannel.open(to, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+    private boolean repairEnd(String name, Path target) throws IOException {
+        try (FileChannel channel = FileChannel.open(target, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             long from = channel.size() - REPAIRED_BYTES;
-            Piece piece = source.read(name, from, JobsFolder.before(channel, from));
-            ByteBuffer own = ByteBuffer.allocate(REPAIRED_BYTES);
-            if (piece.other() || !Disk.read(channel, own, from)) {
+            Piece piece = source.read(name, from, JobsFolder.precedingDigest(channel, from));
+            ByteBuffer local = ByteBuffer.allocate(REPAIRED_BYTES);
+            if (piece.other() || !Disk.read(channel, local, from)) {
                 return false;
             }
-            int first = Arrays.mismatch(own.array(), piece.bytes());
+            int first = Arrays.mismatch(local.array(), piece.bytes());
             if (first >= 0) {
                 channel.truncate(from + first).position(from + first);
                 Disk.write(channel, ByteBuffer.wrap(piece.bytes()).position(first));
@@ -207,18 +207,18 @@ record FolderCopy(Path dir, Source source) {
      * Appends from the source until the file has at least {@code bytes} bytes. Returns false if its content differs
      * from the source's.
      */
-    private boolean add(String name, Path to, long bytes) throws IOException {
+    private boolean appendMissing(String name, Path target, long bytes) throws IOException {
         try (FileChannel channel =
-                FileChannel.open(to, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+                FileChannel.open(target, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             while (channel.size() < bytes) {
                 long from = channel.size();
-                Piece piece = source.read(name, from, JobsFolder.before(channel, from));
+                Piece piece = source.read(name, from, JobsFolder.precedingDigest(channel, from));
                 if (piece.other() || piece.bytes().length == 0) {
                     return false;
                 }
-                ByteBuffer more = ByteBuffer.wrap(piece.bytes());
-                while (more.hasRemaining()) {
-                    channel.write(more, from + more.position());
+                ByteBuffer chunk = ByteBuffer.wrap(piece.bytes());
+                while (chunk.hasRemaining()) {
+                    channel.write(chunk, from + chunk.position());
                 }
             }
             return true;
@@ -227,31 +227,31 @@ record FolderCopy(Path dir, Source source) {
 
     // ---- checkpoints
 
-    private void bringCheckpoint(String run, String name, List<FileFacts> files) throws IOException {
+    private void copyCheckpoint(String run, String name, List<FileFacts> files) throws IOException {
         Path checkpoints = dir.resolve(run).resolve(CheckpointLocation.FOLDER);
-        Path to = checkpoints.resolve(name);
-        if (isHere(to, name, files)) {
+        Path target = checkpoints.resolve(name);
+        if (isUpToDate(target, name, files)) {
             return;
         }
-        Path aside = Files.createDirectories(checkpoints.resolve(name + UNFINISHED));
+        Path temporary = Files.createDirectories(checkpoints.resolve(name + UNFINISHED));
         for (FileFacts file : files) {
-            Path part = aside.resolve(within(name, file));
+            Path part = temporary.resolve(relativePath(name, file));
             Files.createDirectories(part.getParent());
-            if (!add(run + "/" + file.name(), part, file.bytes())) {
-                Disk.delete(aside);
+            if (!appendMissing(run + "/" + file.name(), part, file.bytes())) {
+                Disk.delete(temporary);
                 throw new IOException(run + "/" + file.name() + " was rewritten while it was copied");
             }
             Files.setLastModifiedTime(part, FileTime.fromMillis(file.modifiedMs()));
         }
         try (FolderLock lock = lock(run)) {
-            if (Files.exists(to)) {
-                Disk.delete(to);
+            if (Files.exists(target)) {
+                Disk.delete(target);
             }
-            Disk.rename(aside, to);
+            Disk.rename(temporary, target);
         }
     }
 
-    private static Path within(String checkpoint, FileFacts file) {
+    private static Path relativePath(String checkpoint, FileFacts file) {
         return Path.of(CheckpointLocation.FOLDER, checkpoint).relativize(Path.of(file.name()));
     }
 
@@ -259,9 +259,9 @@ record FolderCopy(Path dir, Source source) {
      * Compares sizes and modification times, because a step recomputed with other data or machines has a checkpoint of
      * the same name.
      */
-    private static boolean isHere(Path to, String checkpoint, List<FileFacts> files) throws IOException {
+    private static boolean isUpToDate(Path target, String checkpoint, List<FileFacts> files) throws IOException {
         for (FileFacts file : files) {
-            Path part = to.resolve(within(checkpoint, file));
+            Path part = target.resolve(relativePath(checkpoint, file));
             if (!Files.isRegularFile(part)
                     || Files.size(part) != file.bytes()
                     || Files.getLastModifiedTime(part).toMillis() != file.modifiedMs()) {
@@ -275,7 +275,7 @@ record FolderCopy(Path dir, Source source) {
      * Deletes the checkpoints that the source has deleted or set aside. Not called if the source has none, because its
      * disk may be new.
      */
-    private void letGo(String run, Set<String> kept) throws IOException {
+    private void deleteRemovedCheckpoints(String run, Set<String> kept) throws IOException {
         Path checkpoints = dir.resolve(run).resolve(CheckpointLocation.FOLDER);
         for (Path folder : Disk.list(checkpoints)) {
             String name = folder.getFileName().toString().replace(UNFINISHED, "");

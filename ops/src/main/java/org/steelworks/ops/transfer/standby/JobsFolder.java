@@ -32,11 +32,11 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
  */
 final class JobsFolder implements Source {
     /** The maximum number of entries in a listing. */
-    static final int PAGE = 1000;
+    static final int PAGE_SIZE = 1000;
     /** The maximum number of bytes in a read. */
-    static final int PIECE = 512 << 10;
+    static final int PIECE_BYTES = 512 << 10;
     /** The number of bytes before a read offset that must match on both nodes. */
-    static final int COMPARED = 64 << 10;
+    static final int COMPARED_BYTES = 64 << 10;
 
     /** The suffixes of files that are still being written. */
     private static final List<String> UNFINISHED = List.of(".tmp", ".part", ".next", FolderCopy.UNFINISHED);
@@ -44,13 +44,13 @@ final class JobsFolder implements Source {
     private static final long ACTIVE_NS = 120_000_000_000L;
 
     private final Path dir;
-    private final StandbyBook book;
+    private final StandbyBook tracker;
     private final LongSupplier nanoTime;
     private final Map<String, Long> seenNs = new HashMap<>();
 
-    JobsFolder(Path dir, StandbyBook book, LongSupplier nanoTime) {
+    JobsFolder(Path dir, StandbyBook tracker, LongSupplier nanoTime) {
         this.dir = dir;
-        this.book = book;
+        this.tracker = tracker;
         this.nanoTime = nanoTime;
     }
 
@@ -59,18 +59,18 @@ final class JobsFolder implements Source {
         long now = nanoTime.getAsLong();
         Path real = dir.toRealPath();
         for (Path run : FolderLock.held()) {
-            if (run.startsWith(real) && !isCleaning(real.relativize(run).toString())) {
+            if (run.startsWith(real) && !isPrepareJob(real.relativize(run).toString())) {
                 seenNs.put(real.relativize(run).toString(), now);
             }
         }
         seenNs.values().removeIf(seen -> now - seen > ACTIVE_NS);
         return seenNs.keySet().stream()
                 .sorted()
-                .map(run -> new Change(run, book.newest(run)))
+                .map(run -> new Change(run, tracker.newest(run)))
                 .toList();
     }
 
-    private static boolean isCleaning(String run) {
+    private static boolean isPrepareJob(String run) {
         return run.startsWith(RunKind.PREPARE.key() + "-");
     }
 
@@ -79,7 +79,7 @@ final class JobsFolder implements Source {
         TreeSet<String> runs = new TreeSet<>();
         for (Path job : folders(dir)) {
             String name = job.getFileName().toString();
-            if (!isCleaning(name) && !name.equals(UploadId.FOLDER)) {
+            if (!isPrepareJob(name) && !name.equals(UploadId.FOLDER)) {
                 runs.add(name);
                 // the stages of a pipeline
                 for (Path stage : folders(job)) {
@@ -89,11 +89,11 @@ final class JobsFolder implements Source {
                 }
             }
         }
-        return runs.tailSet(after, false).stream().limit(PAGE).toList();
+        return runs.tailSet(after, false).stream().limit(PAGE_SIZE).toList();
     }
 
-    private static List<Path> folders(Path in) throws IOException {
-        return Disk.list(in, path -> Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS));
+    private static List<Path> folders(Path parent) throws IOException {
+        return Disk.list(parent, path -> Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS));
     }
 
     private static boolean isRun(Path folder) {
@@ -101,28 +101,28 @@ final class JobsFolder implements Source {
     }
 
     @Override
-    public List<FileFacts> files(String run, boolean within, String after) throws IOException {
-        if (book.isCatchingUp(run)) {
+    public List<FileFacts> files(String run, boolean subfolders, String after) throws IOException {
+        if (tracker.isCatchingUp(run)) {
             throw new IOException(run + " is being compared with the copies on other nodes");
         }
         Path folder = resolve(run);
         TreeMap<String, FileFacts> files = new TreeMap<>();
         Files.walkFileTree(folder, new SimpleFileVisitor<>() {
             @Override
-            public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes facts) {
-                boolean skipped = !path.equals(folder) && (!within || isUnfinished(path) || isRun(path));
+            public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes attributes) {
+                boolean skipped = !path.equals(folder) && (!subfolders || isUnfinished(path) || isRun(path));
                 return skipped ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
             }
 
             @Override
-            public FileVisitResult visitFile(Path path, BasicFileAttributes facts) {
-                boolean asked = within != path.getParent().equals(folder);
-                if (asked && facts.isRegularFile() && !isUnfinished(path) && !path.endsWith(FolderLock.FILE)) {
+            public FileVisitResult visitFile(Path path, BasicFileAttributes attributes) {
+                boolean selected = subfolders != path.getParent().equals(folder);
+                if (selected && attributes.isRegularFile() && !isUnfinished(path) && !path.endsWith(FolderLock.FILE)) {
                     String name = folder.relativize(path).toString();
                     files.put(
                             name,
                             new FileFacts(
-                                    name, facts.size(), facts.lastModifiedTime().toMillis()));
+                                    name, attributes.size(), attributes.lastModifiedTime().toMillis()));
                 }
                 return FileVisitResult.CONTINUE;
             }
@@ -132,7 +132,7 @@ final class JobsFolder implements Source {
                 return FileVisitResult.CONTINUE;
             }
         });
-        return files.tailMap(after, false).values().stream().limit(PAGE).toList();
+        return files.tailMap(after, false).values().stream().limit(PAGE_SIZE).toList();
     }
 
     private static boolean isUnfinished(Path path) {
@@ -140,18 +140,18 @@ final class JobsFolder implements Source {
     }
 
     @Override
-    public Piece read(String file, long from, String before) throws IOException {
+    public Piece read(String file, long from, String precedingDigest) throws IOException {
         try (FileChannel channel = FileChannel.open(resolve(file))) {
-            if (from > channel.size() || !before(channel, from).equals(before)) {
+            if (from > channel.size() || !precedingDigest(channel, from).equals(precedingDigest)) {
                 return new Piece(new byte[0], true, "");
             }
-            return new Piece(FileRanges.read(channel, from, PIECE), false, "");
+            return new Piece(FileRanges.read(channel, from, PIECE_BYTES), false, "");
         }
     }
 
-    /** The digest of up to {@link #COMPARED} bytes that precede an offset. */
-    static String before(FileChannel channel, long from) throws IOException {
-        int length = (int) Math.min(COMPARED, from);
+    /** The digest of up to {@link #COMPARED_BYTES} bytes that precede an offset. */
+    static String precedingDigest(FileChannel channel, long from) throws IOException {
+        int length = (int) Math.min(COMPARED_BYTES, from);
         return Digest128.of(ByteBuffer.wrap(FileRanges.read(channel, from - length, length)))
                 .hex();
     }

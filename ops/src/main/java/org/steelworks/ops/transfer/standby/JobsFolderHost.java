@@ -29,41 +29,41 @@ public final class JobsFolderHost extends AbstractBehavior<ToHost> {
     public static final String NAME = "jobs-folder";
 
     private final JobsFolder folder;
-    private final StandbyBook book;
+    private final StandbyBook tracker;
 
-    private JobsFolderHost(ActorContext<ToHost> context, Path dir, StandbyBook book) {
+    private JobsFolderHost(ActorContext<ToHost> context, Path dir, StandbyBook tracker) {
         super(context);
-        this.folder = new JobsFolder(dir, book, System::nanoTime);
-        this.book = book;
+        this.folder = new JobsFolder(dir, tracker, System::nanoTime);
+        this.tracker = tracker;
         context.getSystem().receptionist().tell(Receptionist.register(StandbyProtocol.HOSTS, context.getSelf()));
     }
 
-    /** @param book receives the standby nodes' acknowledgements */
-    public static Behavior<ToHost> create(Path dir, StandbyBook book) {
-        return Behaviors.setup(context -> new JobsFolderHost(context, dir, book));
+    /** @param tracker receives the standby nodes' acknowledgements */
+    public static Behavior<ToHost> create(Path dir, StandbyBook tracker) {
+        return Behaviors.setup(context -> new JobsFolderHost(context, dir, tracker));
     }
 
     @Override
     public Receive<ToHost> createReceive() {
         return newReceiveBuilder()
-                .onMessage(ListActive.class, asked -> {
-                    asked.replyTo().tell(active());
+                .onMessage(ListActive.class, request -> {
+                    request.replyTo().tell(active());
                     return this;
                 })
-                .onMessage(ListRuns.class, asked -> {
-                    asked.replyTo().tell(runs(asked));
+                .onMessage(ListRuns.class, request -> {
+                    request.replyTo().tell(runs(request));
                     return this;
                 })
-                .onMessage(ListFiles.class, asked -> {
-                    asked.replyTo().tell(listing(asked));
+                .onMessage(ListFiles.class, request -> {
+                    request.replyTo().tell(listing(request));
                     return this;
                 })
-                .onMessage(Read.class, asked -> {
-                    asked.replyTo().tell(piece(asked));
+                .onMessage(Read.class, request -> {
+                    request.replyTo().tell(piece(request));
                     return this;
                 })
                 .onMessage(Copied.class, copied -> {
-                    book.copied(copied);
+                    tracker.copied(copied);
                     return this;
                 })
                 .build();
@@ -77,25 +77,25 @@ public final class JobsFolderHost extends AbstractBehavior<ToHost> {
         }
     }
 
-    private Runs runs(ListRuns asked) {
+    private Runs runs(ListRuns request) {
         try {
-            return new Runs(folder.runs(asked.after()), "");
+            return new Runs(folder.runs(request.after()), "");
         } catch (IOException e) {
             return new Runs(List.of(), e.toString());
         }
     }
 
-    private Listing listing(ListFiles asked) {
+    private Listing listing(ListFiles request) {
         try {
-            return new Listing(folder.files(asked.run(), asked.within(), asked.after()), "");
+            return new Listing(folder.files(request.run(), request.within(), request.after()), "");
         } catch (IOException e) {
             return new Listing(List.of(), e.toString());
         }
     }
 
-    private Piece piece(Read asked) {
+    private Piece piece(Read request) {
         try {
-            return folder.read(asked.file(), asked.from(), asked.before());
+            return folder.read(request.file(), request.from(), request.before());
         } catch (IOException e) {
             return new Piece(new byte[0], false, e.toString());
         }

@@ -25,37 +25,37 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
 
 /** A blocking client for another node's jobs folder. */
 record RemoteFolder(ActorSystem<?> system, ActorRef<ToHost> host) implements Source {
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
 
     @Override
     public List<Change> active() throws IOException {
         Active active = ask(ListActive::new);
-        require(active.failure());
+        requireSuccess(active.failure());
         return active.runs();
     }
 
     @Override
     public List<String> runs(String after) throws IOException {
         Runs runs = ask(reply -> new ListRuns(after, reply));
-        require(runs.failure());
+        requireSuccess(runs.failure());
         return runs.runs();
     }
 
     @Override
-    public List<FileFacts> files(String run, boolean within, String after) throws IOException {
-        Listing listing = ask(reply -> new ListFiles(run, within, after, reply));
-        require(listing.failure());
+    public List<FileFacts> files(String run, boolean subfolders, String after) throws IOException {
+        Listing listing = ask(reply -> new ListFiles(run, subfolders, after, reply));
+        requireSuccess(listing.failure());
         return listing.files();
     }
 
     @Override
-    public Piece read(String file, long from, String before) throws IOException {
-        Piece piece = ask(reply -> new Read(file, from, before, reply));
-        require(piece.failure());
+    public Piece read(String file, long from, String precedingDigest) throws IOException {
+        Piece piece = ask(reply -> new Read(file, from, precedingDigest, reply));
+        requireSuccess(piece.failure());
         return piece;
     }
 
-    private static void require(String failure) throws IOException {
+    private static void requireSuccess(String failure) throws IOException {
         if (!failure.isEmpty()) {
             throw new IOException("there: " + failure);
         }
@@ -67,9 +67,9 @@ record RemoteFolder(ActorSystem<?> system, ActorRef<ToHost> host) implements Sou
 
     static <M, T> T ask(ActorSystem<?> system, ActorRef<M> host, Function<ActorRef<T>, M> message) throws IOException {
         try {
-            return AskPattern.<M, T>ask(host, message::apply, ANSWER_WITHIN, system.scheduler())
+            return AskPattern.<M, T>ask(host, message::apply, ASK_TIMEOUT, system.scheduler())
                     .toCompletableFuture()
-                    .get(2 * ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
+                    .get(2 * ASK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException("no answer: " + (e.getCause() == null ? e : e.getCause()), e);
         } catch (InterruptedException e) {

@@ -46,12 +46,12 @@ final class RemoteUpload extends InputStream {
     }
 
     @Override
-    public int read(byte[] into, int offset, int most) throws IOException {
-        if (most > 0 && !hasMore()) {
+    public int read(byte[] buffer, int offset, int maxBytes) throws IOException {
+        if (maxBytes > 0 && !hasMore()) {
             return -1;
         }
-        int length = Math.min(most, piece.remaining());
-        piece.get(into, offset, length);
+        int length = Math.min(maxBytes, piece.remaining());
+        piece.get(buffer, offset, length);
         return length;
     }
 }

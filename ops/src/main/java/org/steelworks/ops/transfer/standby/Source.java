@@ -12,7 +12,7 @@ interface Source {
 
     List<String> runs(String after) throws IOException;
 
-    List<FileFacts> files(String run, boolean within, String after) throws IOException;
+    List<FileFacts> files(String run, boolean subfolders, String after) throws IOException;
 
-    Piece read(String file, long from, String before) throws IOException;
+    Piece read(String file, long from, String precedingDigest) throws IOException;
 }

@@ -35,16 +35,16 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
  * top-level records, which training waits for, and one for their subfolders.
  */
 public final class Standby extends AbstractBehavior<Standby.Command> {
-    private static final Duration RECORDS_EVERY = Duration.ofMillis(100);
-    private static final Duration REST_EVERY = Duration.ofSeconds(1);
-    /** The interval for repeating an acknowledgement. It must be well below {@link StandbyBook#SILENT_NS}. */
-    private static final long SAY_AGAIN_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final Duration RECORDS_INTERVAL = Duration.ofMillis(100);
+    private static final Duration SUBFOLDERS_INTERVAL = Duration.ofSeconds(1);
+    /** The interval for repeating an acknowledgement. It must be well below {@link StandbyBook#ACK_TIMEOUT_NS}. */
+    private static final long ACK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     /** The interval for rescanning all runs. Inactive runs change only through user actions. */
-    private static final long ALL_AGAIN_NS = TimeUnit.MINUTES.toNanos(10);
+    private static final long RESCAN_INTERVAL_NS = TimeUnit.MINUTES.toNanos(10);
 
-    private static final int OTHERS_AT_ONCE = 10;
+    private static final int INACTIVE_RUNS_PER_POLL = 10;
 
-    private static final long WARN_AGAIN_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final long WARN_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
 
     public sealed interface Command {}
 
@@ -56,26 +56,26 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
 
     private final Path dir;
     private final String node;
-    private final boolean within;
-    private final Map<String, Said> said = new HashMap<>();
+    private final boolean subfolders;
+    private final Map<String, Said> sentAcks = new HashMap<>();
     /** Inactive runs that remain to be copied in the current rescan. */
-    private final Deque<String> others = new ArrayDeque<>();
+    private final Deque<String> inactiveRuns = new ArrayDeque<>();
 
     private Set<ActorRef<ToHost>> hosts = Set.of();
-    private ActorRef<ToHost> followed;
-    private long allNs;
-    private long warnedNs = System.nanoTime() - WARN_AGAIN_NS;
+    private ActorRef<ToHost> leaderHost;
+    private long lastRescanNs;
+    private long warnedNs = System.nanoTime() - WARN_INTERVAL_NS;
 
     private Standby(
-            ActorContext<Command> context, TimerScheduler<Command> timers, Path dir, String node, boolean within) {
+            ActorContext<Command> context, TimerScheduler<Command> timers, Path dir, String node, boolean subfolders) {
         super(context);
         this.dir = dir;
         this.node = node;
-        this.within = within;
+        this.subfolders = subfolders;
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, listing -> new Hosts(listing.getServiceInstances(StandbyProtocol.HOSTS)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(StandbyProtocol.HOSTS, listings));
-        timers.startTimerWithFixedDelay(new Look(), within ? REST_EVERY : RECORDS_EVERY);
+        timers.startTimerWithFixedDelay(new Look(), subfolders ? SUBFOLDERS_INTERVAL : RECORDS_INTERVAL);
     }
 
     /**
@@ -83,11 +83,11 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
      *
      * @param dir the jobs folder
      * @param node the name of this node
-     * @param within true to copy checkpoints and other subfolders, false to copy top-level files
+     * @param subfolders true to copy checkpoints and other subfolders, false to copy top-level files
      */
-    public static Behavior<Command> create(Path dir, String node, boolean within) {
+    public static Behavior<Command> create(Path dir, String node, boolean subfolders) {
         return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new Standby(context, timers, dir, node, within)));
+                context -> Behaviors.withTimers(timers -> new Standby(context, timers, dir, node, subfolders)));
     }
 
     @Override
@@ -97,27 +97,27 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
                     hosts = changed.hosts();
                     return this;
                 })
-                .onMessage(Look.class, look -> {
-                    look();
+                .onMessage(Look.class, poll -> {
+                    poll();
                     return this;
                 })
                 .build();
     }
 
-    private void look() {
+    private void poll() {
         ActorRef<ToHost> host = hosts.stream()
-                .filter(each -> running().filter(each.path().address()::equals).isPresent())
+                .filter(candidate -> leaderAddress().filter(candidate.path().address()::equals).isPresent())
                 .findAny()
                 .orElse(null);
         if (host == null) {
-            followed = null;
+            leaderHost = null;
             return;
         }
-        if (!host.equals(followed)) {
-            followed = host;
-            said.clear();
-            others.clear();
-            allNs = System.nanoTime() - ALL_AGAIN_NS;
+        if (!host.equals(leaderHost)) {
+            leaderHost = host;
+            sentAcks.clear();
+            inactiveRuns.clear();
+            lastRescanNs = System.nanoTime() - RESCAN_INTERVAL_NS;
             getContext()
                     .getLog()
                     .info("copies of runs come from {}", host.path().address());
@@ -126,33 +126,33 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
         FolderCopy copy = new FolderCopy(dir, source);
         try {
             List<Change> active = source.active();
-            said.keySet().retainAll(active.stream().map(Change::run).toList());
+            sentAcks.keySet().retainAll(active.stream().map(Change::run).toList());
             for (Change run : active) {
-                follow(copy, run);
+                replicate(copy, run);
             }
-            copyOthers(source, copy);
+            copyInactive(source, copy);
         } catch (IOException e) {
             warn("runs", e);
         }
     }
 
     /** The address of the control node that runs the jobs, or empty if that is this node. */
-    private Optional<Address> running() {
+    private Optional<Address> leaderAddress() {
         Cluster cluster = Cluster.get(getContext().getSystem());
         return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
                 .filter(member -> member.hasRole("control"))
                 .filter(member -> member.status() != MemberStatus.joining()
                         && member.status() != MemberStatus.weaklyUp()
                         && member.status() != MemberStatus.removed())
-                .reduce((one, other) -> one.isOlderThan(other) ? one : other)
+                .reduce((first, other) -> first.isOlderThan(other) ? first : other)
                 .map(Member::address)
                 .filter(address -> !address.equals(cluster.selfMember().address()));
     }
 
-    private void follow(FolderCopy copy, Change run) {
-        Said before = said.get(run.run());
+    private void replicate(FolderCopy copy, Change run) {
+        Said lastAck = sentAcks.get(run.run());
         long now = System.nanoTime();
-        if (before != null && before.change() == run.change() && now - before.atNs() < SAY_AGAIN_NS) {
+        if (lastAck != null && lastAck.change() == run.change() && now - lastAck.atNs() < ACK_INTERVAL_NS) {
             return;
         }
         long change = run.change();
@@ -162,46 +162,46 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
             warn(run.run(), e);
             change = -1;
         }
-        said.put(run.run(), new Said(change, now));
-        followed.tell(new Copied(node, run.run(), change, within));
+        sentAcks.put(run.run(), new Said(change, now));
+        leaderHost.tell(new Copied(node, run.run(), change, subfolders));
     }
 
     private void copy(FolderCopy copy, String run) throws IOException {
-        if (within) {
-            copy.rest(run);
+        if (subfolders) {
+            copy.copySubfolders(run);
         } else {
-            copy.records(run);
+            copy.copyRecords(run);
         }
     }
 
     /** Copies a few inactive runs per poll, so that active runs are not delayed for long. */
-    private void copyOthers(Source source, FolderCopy copy) throws IOException {
-        if (others.isEmpty() && System.nanoTime() - allNs >= ALL_AGAIN_NS) {
-            allNs = System.nanoTime();
+    private void copyInactive(Source source, FolderCopy copy) throws IOException {
+        if (inactiveRuns.isEmpty() && System.nanoTime() - lastRescanNs >= RESCAN_INTERVAL_NS) {
+            lastRescanNs = System.nanoTime();
             List<String> page = source.runs("");
             while (!page.isEmpty()) {
-                others.addAll(page);
+                inactiveRuns.addAll(page);
                 page = source.runs(page.get(page.size() - 1));
             }
         }
-        for (int i = 0; i < OTHERS_AT_ONCE && !others.isEmpty(); i++) {
-            String run = others.remove();
-            if (!said.containsKey(run)) {
+        for (int i = 0; i < INACTIVE_RUNS_PER_POLL && !inactiveRuns.isEmpty(); i++) {
+            String run = inactiveRuns.remove();
+            if (!sentAcks.containsKey(run)) {
                 copy(copy, run);
             }
         }
     }
 
-    private void warn(String what, IOException why) {
-        if (System.nanoTime() - warnedNs >= WARN_AGAIN_NS) {
+    private void warn(String subject, IOException cause) {
+        if (System.nanoTime() - warnedNs >= WARN_INTERVAL_NS) {
             warnedNs = System.nanoTime();
             getContext()
                     .getLog()
                     .warn(
                             "{} cannot be copied from {}: {}",
-                            what,
-                            followed.path().address(),
-                            why.toString());
+                            subject,
+                            leaderHost.path().address(),
+                            cause.toString());
         }
     }
 }

@@ -11,9 +11,9 @@ import org.steelworks.ops.run.files.Copies;
 /** Tracks which version of each run every standby control node has acknowledged. Thread-safe. */
 public final class StandbyBook {
     /** A standby without an acknowledgement for this long is out of sync, and writers no longer wait for it. */
-    static final long SILENT_NS = 5_000_000_000L;
+    static final long ACK_TIMEOUT_NS = 5_000_000_000L;
 
-    private record Key(String run, String node, boolean within) {}
+    private record Key(String run, String node, boolean subfolders) {}
 
     private record Word(long change, long atNs) {}
 
@@ -21,7 +21,7 @@ public final class StandbyBook {
     private final LongSupplier nanoTime;
     private final Map<String, Long> changes = new HashMap<>();
     private final Set<String> catchingUp = new HashSet<>();
-    private final Map<Key, Word> words = new HashMap<>();
+    private final Map<Key, Word> acks = new HashMap<>();
 
     /** @param dir the jobs folder; runs elsewhere are not replicated */
     public StandbyBook(Path dir, LongSupplier nanoTime) {
@@ -42,8 +42,8 @@ public final class StandbyBook {
             }
 
             @Override
-            public boolean have(long change, boolean all) {
-                return isCopied(name, change, false) && (!all || isCopied(name, change, true));
+            public boolean have(long change, boolean includeSubfolders) {
+                return isCopied(name, change, false) && (!includeSubfolders || isCopied(name, change, true));
             }
         };
     }
@@ -52,19 +52,19 @@ public final class StandbyBook {
         return changes.merge(run, 1L, Long::sum);
     }
 
-    private synchronized boolean isCopied(String run, long change, boolean within) {
+    private synchronized boolean isCopied(String run, long change, boolean subfolders) {
         long now = nanoTime.getAsLong();
-        words.values().removeIf(word -> now - word.atNs() > SILENT_NS);
-        return words.entrySet().stream()
-                .filter(word -> word.getKey().run().equals(run) && word.getKey().within() == within)
-                .allMatch(word -> word.getValue().change() >= change);
+        acks.values().removeIf(ack -> now - ack.atNs() > ACK_TIMEOUT_NS);
+        return acks.entrySet().stream()
+                .filter(ack -> ack.getKey().run().equals(run) && ack.getKey().subfolders() == subfolders)
+                .allMatch(ack -> ack.getValue().change() >= change);
     }
 
     /**
      * Marks whether a run is being fetched from another node. Until that ends, other nodes must not copy it from here.
      */
-    synchronized void catchesUp(String run, boolean now) {
-        if (now) {
+    synchronized void setCatchingUp(String run, boolean active) {
+        if (active) {
             catchingUp.add(run);
         } else {
             catchingUp.remove(run);
@@ -83,9 +83,9 @@ public final class StandbyBook {
     synchronized void copied(StandbyProtocol.Copied copied) {
         Key key = new Key(copied.run(), copied.node(), copied.within());
         if (copied.change() < 0) {
-            words.remove(key);
+            acks.remove(key);
         } else {
-            words.put(key, new Word(copied.change(), nanoTime.getAsLong()));
+            acks.put(key, new Word(copied.change(), nanoTime.getAsLong()));
         }
     }
 }

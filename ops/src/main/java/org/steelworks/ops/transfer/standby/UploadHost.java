@@ -39,10 +39,10 @@ public final class UploadHost extends AbstractBehavior<ToHost> {
     public static final String NAME = "uploads";
 
     private static final Logger LOG = LoggerFactory.getLogger(UploadHost.class);
-    private static final int COPIES_AT_ONCE = 4;
+    private static final int MAX_CONCURRENT_COPIES = 4;
 
     private final UploadStore store;
-    private final ExecutorService threads = Executors.newFixedThreadPool(COPIES_AT_ONCE, Daemons.named("upload-copy"));
+    private final ExecutorService threads = Executors.newFixedThreadPool(MAX_CONCURRENT_COPIES, Daemons.named("upload-copy"));
     /** The copies in progress. Each completes with an error message, or with the empty string on success. */
     private final Map<UploadId, CompletableFuture<String>> copying = new HashMap<>();
 
@@ -121,7 +121,7 @@ public final class UploadHost extends AbstractBehavior<ToHost> {
 
     private Piece piece(Read read) {
         try (FileChannel file = FileChannel.open(store.file(read.upload(), read.path()))) {
-            return new Piece(FileRanges.read(file, read.from(), JobsFolder.PIECE), false, "");
+            return new Piece(FileRanges.read(file, read.from(), JobsFolder.PIECE_BYTES), false, "");
         } catch (IOException e) {
             return new Piece(new byte[0], false, e.toString());
         }

@@ -22,9 +22,9 @@ import org.steelworks.ops.transfer.upload.UploadStore;
 /**
  * Copies uploads between the reachable control nodes, in any direction: a user may send one to a node that does not lead.
  *
- * @param own this node's {@link UploadHost}
+ * @param localHost this node's {@link UploadHost}
  */
-public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> own) implements UploadCopies {
+public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> localHost) implements UploadCopies {
     private static final Logger LOG = LoggerFactory.getLogger(UploadPeers.class);
 
     /** Starts this node's host. */
@@ -34,12 +34,12 @@ public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> own) implement
     }
 
     @Override
-    public boolean spread(UploadId upload) throws UploadRefused {
+    public boolean replicate(UploadId upload) throws UploadRefused {
         boolean everywhere = true;
-        for (ActorRef<ToHost> other : others()) {
+        for (ActorRef<ToHost> peer : peers()) {
             try {
                 Fetched fetched =
-                        RemoteFolder.<ToHost, Fetched>ask(system, other, reply -> new Fetch(upload, own, reply));
+                        RemoteFolder.<ToHost, Fetched>ask(system, peer, reply -> new Fetch(upload, localHost, reply));
                 if (!fetched.failure().isEmpty()) {
                     throw new IOException(fetched.failure());
                 }
@@ -47,7 +47,7 @@ public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> own) implement
             } catch (IOException e) {
                 throw new UploadRefused(
                         UploadRefused.Reason.UNAVAILABLE,
-                        "the control node " + other.path().address().hostPort() + " cannot copy the upload: "
+                        "the control node " + peer.path().address().hostPort() + " cannot copy the upload: "
                                 + e.getMessage(),
                         "Try again, or ask an administrator to check that node");
             }
@@ -57,24 +57,24 @@ public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> own) implement
 
     @Override
     public void fetch(UploadId upload) {
-        for (ActorRef<ToHost> other : others()) {
+        for (ActorRef<ToHost> peer : peers()) {
             try {
-                if (new RemoteUpload(system, other, upload, "", 0).hasMore()) {
-                    own.tell(new Fetch(upload, other, system.ignoreRef()));
+                if (new RemoteUpload(system, peer, upload, "", 0).hasMore()) {
+                    localHost.tell(new Fetch(upload, peer, system.ignoreRef()));
                     return;
                 }
             } catch (IOException e) {
-                LOG.debug("{} does not provide upload {}", other.path().address(), upload.id(), e);
+                LOG.debug("{} does not provide upload {}", peer.path().address(), upload.id(), e);
             }
         }
     }
 
     @Override
     public void remove(UploadId upload) {
-        others().forEach(other -> other.tell(new UploadProtocol.Remove(upload)));
+        peers().forEach(peer -> peer.tell(new UploadProtocol.Remove(upload)));
     }
 
-    private List<ActorRef<ToHost>> others() {
+    private List<ActorRef<ToHost>> peers() {
         Cluster cluster = Cluster.get(system);
         return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
                 .filter(member -> member.hasRole("control") && member.status().equals(MemberStatus.up()))

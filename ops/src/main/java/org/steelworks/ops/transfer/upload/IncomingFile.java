@@ -15,7 +15,7 @@ import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
  * @param channel the partial file, locked by the caller
  */
 record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace space) {
-    private static final long CHECK_SPACE_EVERY = 64 << 20;
+    private static final long SPACE_CHECK_INTERVAL_BYTES = 64 << 20;
 
     /** Appends the rest of the content, checks the hash of the whole file and forces it to the disk. */
     void complete(InputStream rest) throws IOException {
@@ -23,11 +23,11 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
             // hashing the earlier part first would leave the connection idle, so a resumed file is read again
             MessageDigest digest = channel.size() == 0 ? Sha256.digest() : null;
             append(rest, digest);
-            String found = digest == null ? Sha256.of(channel, read -> {}) : Sha256.hex(digest);
-            if (!found.equals(sha256)) {
+            String actualHash = digest == null ? Sha256.of(channel, read -> {}) : Sha256.hex(digest);
+            if (!actualHash.equals(sha256)) {
                 throw new UploadRefused(
                         Reason.WRONG_CONTENT,
-                        "the bytes that arrived have the SHA-256 " + found + " instead of " + sha256
+                        "the bytes that arrived have the SHA-256 " + actualHash + " instead of " + sha256
                                 + ", and were discarded",
                         "If the file changed while it was sent, submit again");
             }
@@ -47,7 +47,7 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
         while (position < bytes) {
             if (position >= checkAt) {
                 space.require(bytes - position);
-                checkAt = position + CHECK_SPACE_EVERY;
+                checkAt = position + SPACE_CHECK_INTERVAL_BYTES;
             }
             int read = read(rest, buffer, position);
             if (digest != null) {
@@ -60,18 +60,18 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
     }
 
     private int read(InputStream rest, byte[] buffer, long position) throws UploadRefused {
-        String why = "the body ended";
+        String cause = "the body ended";
         try {
             int read = rest.read(buffer, 0, (int) Math.min(buffer.length, bytes - position));
             if (read >= 0) {
                 return read;
             }
         } catch (IOException e) {
-            why = e.getMessage();
+            cause = e.getMessage();
         }
         throw new UploadRefused(
                 Reason.BROKEN_OFF,
-                "the transfer was interrupted after " + position + " of " + bytes + " bytes: " + why,
+                "the transfer was interrupted after " + position + " of " + bytes + " bytes: " + cause,
                 "Send the rest from that offset");
     }
 }

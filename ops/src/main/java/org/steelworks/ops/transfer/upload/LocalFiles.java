@@ -33,43 +33,43 @@ public record LocalFiles(Path root, SortedMap<String, BasicFileAttributes> files
      * Lists the files.
      *
      * @param root absolute and normalized
-     * @throws UploadRefused for a broken link, a loop of links, a device or pipe, or more than {@code most} files
+     * @throws UploadRefused for a broken link, a loop of links, a device or pipe, or more than {@code maxFiles} files
      */
-    public static LocalFiles list(Path root, int most) throws IOException {
+    public static LocalFiles list(Path root, int maxFiles) throws IOException {
         if (root.getParent() == null) {
             throw refused(root + " is the whole file system");
         }
         SortedMap<String, BasicFileAttributes> files = new TreeMap<>();
         Files.walkFileTree(root, Set.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, new SimpleFileVisitor<>() {
             @Override
-            public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes facts) {
-                return isLeftOut(folder) ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+            public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
+                return isExcluded(folder) ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
             }
 
             @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes facts) throws IOException {
-                if (isLeftOut(file)) {
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                if (isExcluded(file)) {
                     return FileVisitResult.CONTINUE;
                 }
-                if (!facts.isRegularFile()) {
-                    throw refused(file + (facts.isSymbolicLink() ? " is a broken link" : " is not a regular file"));
+                if (!attributes.isRegularFile()) {
+                    throw refused(file + (attributes.isSymbolicLink() ? " is a broken link" : " is not a regular file"));
                 }
-                files.put(root.getParent().relativize(file).toString(), facts);
-                if (files.size() > most) {
-                    throw refused(root + " has more than " + most + " files");
+                files.put(root.getParent().relativize(file).toString(), attributes);
+                if (files.size() > maxFiles) {
+                    throw refused(root + " has more than " + maxFiles + " files");
                 }
                 return FileVisitResult.CONTINUE;
             }
 
             @Override
             public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-                if (isLeftOut(file)) {
+                if (isExcluded(file)) {
                     return FileVisitResult.CONTINUE;
                 }
                 throw e instanceof FileSystemLoopException ? refused(file + " links to a folder that contains it") : e;
             }
 
-            private boolean isLeftOut(Path path) {
+            private boolean isExcluded(Path path) {
                 String name = path.getFileName().toString();
                 return !path.equals(root) && (name.startsWith(".") || name.equals(UploadManifest.RUN_RECIPE));
             }

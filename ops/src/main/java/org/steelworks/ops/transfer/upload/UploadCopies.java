@@ -9,7 +9,7 @@ public interface UploadCopies {
     /** For a single control node, and for several that share the folder. */
     UploadCopies NONE = new UploadCopies() {
         @Override
-        public boolean spread(UploadId upload) {
+        public boolean replicate(UploadId upload) {
             return true;
         }
 
@@ -26,7 +26,7 @@ public interface UploadCopies {
      * @return whether all reachable nodes now have it
      * @throws UploadRefused if one of them cannot store it
      */
-    boolean spread(UploadId upload) throws UploadRefused;
+    boolean replicate(UploadId upload) throws UploadRefused;
 
     /** Begins to copy an upload from any other node that has it. */
     void fetch(UploadId upload);

@@ -51,7 +51,7 @@ public final class UploadStore {
 
     @FunctionalInterface
     private interface Work<T> {
-        T in(UploadSpace space) throws IOException;
+        T run(UploadSpace space) throws IOException;
     }
 
     private final UploadSettings settings;
@@ -83,7 +83,7 @@ public final class UploadStore {
             Path file = Files.createDirectories(space.dir()).resolve("lock");
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                     FileLock held = channel.lock()) {
-                return work.in(space);
+                return work.run(space);
             }
         }
     }
@@ -155,11 +155,11 @@ public final class UploadStore {
         }
     }
 
-    private static void requireQuota(long used, long more, int files, long quota) throws UploadRefused {
-        if (more > 0 && used + more > quota) {
+    private static void requireQuota(long used, long additional, int files, long quota) throws UploadRefused {
+        if (additional > 0 && used + additional > quota) {
             throw new UploadRefused(
                     Reason.QUOTA,
-                    "the upload needs " + ByteSize.text(more) + ", and the token already uses " + ByteSize.text(used)
+                    "the upload needs " + ByteSize.text(additional) + ", and the token already uses " + ByteSize.text(used)
                             + " of its quota of " + ByteSize.text(quota),
                     "Remove uploads with steel uploads rm, or ask an administrator to raise steel.uploads.quota or to"
                             + " create the token with --upload-quota");

@@ -33,8 +33,8 @@ import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
  * data that was added to them. It reads the journal's state, so the answer holds across restarts. Blocks.
  */
 public record UploadUsers(ActorSystem<?> system, ActorRef<JobScheduler.Command> scheduler) {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final int PAGE = 200;
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(10);
+    private static final int PAGE_SIZE = 200;
 
     /** @throws IOException if the answer would be incomplete */
     public Map<UploadId, List<JobId>> find() throws IOException {
@@ -42,7 +42,7 @@ public record UploadUsers(ActorSystem<?> system, ActorRef<JobScheduler.Command> 
         Optional<JobId> next = Optional.empty();
         do {
             JobId after = next.orElse(null);
-            JobAnswer answer = ask(replyTo -> new JobScheduler.ListJobs(after, PAGE, replyTo));
+            JobAnswer answer = ask(replyTo -> new JobScheduler.ListJobs(after, PAGE_SIZE, replyTo));
             if (!(answer instanceof JobAnswer.Listed page)) {
                 throw unavailable();
             }
@@ -84,10 +84,10 @@ public record UploadUsers(ActorSystem<?> system, ActorRef<JobScheduler.Command> 
         return named;
     }
 
-    private JobAnswer ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> question) throws UploadRefused {
+    private JobAnswer ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> requestFactory) throws UploadRefused {
         try {
             return AskPattern.<JobScheduler.Command, JobAnswer>ask(
-                            scheduler, question::apply, PATIENCE, system.scheduler())
+                            scheduler, requestFactory::apply, ASK_TIMEOUT, system.scheduler())
                     .toCompletableFuture()
                     .join();
         } catch (CompletionException e) {

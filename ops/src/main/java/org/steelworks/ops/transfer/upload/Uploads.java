@@ -13,15 +13,15 @@ import org.steelworks.ops.run.files.UploadId;
 /** The uploads of a control node: its store, the jobs that need them, and the copies on other control nodes. */
 public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies) {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
-    private static final Duration FIRST_AFTER = Duration.ofSeconds(10);
-    private static final Duration EVERY = Duration.ofSeconds(30);
+    private static final Duration INITIAL_DELAY = Duration.ofSeconds(10);
+    private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(30);
 
     /** Repeats the sweep until the actor system ends. */
     public void sweepRegularly() {
         ActorSystem<?> system = users.system();
         system.scheduler()
                 .scheduleWithFixedDelay(
-                        FIRST_AFTER, EVERY, this::sweep, system.dispatchers().lookup(DispatcherSelector.blocking()));
+                        INITIAL_DELAY, SWEEP_INTERVAL, this::sweep, system.dispatchers().lookup(DispatcherSelector.blocking()));
     }
 
     /**

@@ -77,9 +77,9 @@ class CudaInstallerTest {
 
     private void page(HttpExchange exchange) throws IOException {
         try (exchange) {
-            boolean known = "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ=="
+            boolean authorized = "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ=="
                     .equals(exchange.getRequestHeaders().getFirst("Authorization"));
-            exchange.sendResponseHeaders(known ? 200 : 403, 0);
+            exchange.sendResponseHeaders(authorized ? 200 : 403, 0);
             exchange.getResponseBody()
                     .write(("<a href=\"other.whl\">a</a><a href=\"../../files/" + NAME + "#sha256=0\">b</a>")
                             .getBytes(StandardCharsets.UTF_8));
@@ -107,7 +107,7 @@ class CudaInstallerTest {
         installer.install(indexes(), new CudaInstaller.Progress() {});
     }
 
-    private void isRefused(String... words) {
+    private void assertInstallFails(String... words) {
         assertThatThrownBy(this::install).hasMessageContainingAll(words).hasMessageNotContaining("sesame");
         assertThat(installation.isInstalled()).isFalse();
     }
@@ -133,7 +133,7 @@ class CudaInstallerTest {
     @Test
     void resumesABrokenDownload() throws IOException {
         breaksAt = 100;
-        isRefused("broke during the download", "run the command again", "PIP_INDEX_URL");
+        assertInstallFails("broke during the download", "run the command again", "PIP_INDEX_URL");
         breaksAt = Integer.MAX_VALUE;
         ranges.clear();
         install();
@@ -142,26 +142,26 @@ class CudaInstallerTest {
     }
 
     @Test
-    void refusesOtherBytes() {
+    void refusesAChecksumMismatch() {
         served = new byte[served.length];
-        isRefused(NAME, "checksum");
+        assertInstallFails(NAME, "checksum");
     }
 
     @Test
     void refusesAFullDiskBeforeTheDownload() {
         free = served.length;
-        isRefused("are free", "STEEL_CUDA_DIR");
+        assertInstallFails("are free", "STEEL_CUDA_DIR");
         assertThat(ranges).isEmpty();
     }
 
     @Test
     void explainsABadIndexWithoutItsPassword() throws IOException {
         environment.put("PIP_INDEX_URL", index.replace("open", "shut"));
-        isRefused("denies access");
+        assertInstallFails("denies access");
         environment.put("PIP_INDEX_URL", index.replace("sesame", "sesame/"));
-        isRefused("PIP_INDEX_URL is not an http");
+        assertInstallFails("PIP_INDEX_URL is not an http");
         environment.put("PIP_INDEX_URL", index + "empty");
-        isRefused("does not offer " + NAME);
+        assertInstallFails("does not offer " + NAME);
         environment.put("PIP_EXTRA_INDEX_URL", index);
         install();
         assertThat(installation.isInstalled()).isTrue();

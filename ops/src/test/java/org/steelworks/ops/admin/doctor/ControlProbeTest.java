@@ -38,7 +38,7 @@ class ControlProbeTest {
     private Authority authority;
 
     @BeforeEach
-    void make() throws IOException {
+    void createAuthority() throws IOException {
         authority = Authority.create(dir.resolve("authority"));
     }
 
@@ -59,7 +59,7 @@ class ControlProbeTest {
     }
 
     /** Starts a server that requires a client certificate, as nodes do, and then only reads. */
-    private static ServerSocket node(JoinKeys keys) throws IOException {
+    private static ServerSocket startTlsServer(JoinKeys keys) throws IOException {
         SSLServerSocket server = (SSLServerSocket)
                 keys.context().getServerSocketFactory().createServerSocket(0, 5, InetAddress.getByName(LOOPBACK));
         server.setNeedClientAuth(true);
@@ -83,53 +83,53 @@ class ControlProbeTest {
     }
 
     @Test
-    void shouldBeLetInByItsCluster() throws IOException {
-        try (ServerSocket server = node(keys(authority, LOOPBACK))) {
-            ControlTry tried = reach(server);
+    void shouldBeAcceptedByItsCluster() throws IOException {
+        try (ServerSocket server = startTlsServer(keys(authority, LOOPBACK))) {
+            ControlTry result = reach(server);
 
-            assertThat(tried).isEqualTo(new ControlTry(LOOPBACK, LOOPBACK, server.getLocalPort(), Reach.LET_IN, ""));
+            assertThat(result).isEqualTo(new ControlTry(LOOPBACK, LOOPBACK, server.getLocalPort(), Reach.LET_IN, ""));
         }
     }
 
     @Test
-    void shouldTellAnotherClusterFromAnotherMachineOfItsOwn() throws IOException {
+    void shouldDistinguishAWrongAuthorityFromAWrongHost() throws IOException {
         Authority other = Authority.create(dir.resolve("other"));
-        try (ServerSocket server = node(keys(other, LOOPBACK))) {
+        try (ServerSocket server = startTlsServer(keys(other, LOOPBACK))) {
             assertThat(reach(server).reach()).isEqualTo(Reach.OTHER_AUTHORITY);
         }
-        try (ServerSocket server = node(keys(authority, "192.0.2.7"))) {
+        try (ServerSocket server = startTlsServer(keys(authority, "192.0.2.7"))) {
             assertThat(reach(server).reach()).isEqualTo(Reach.OTHER_HOST);
         }
     }
 
     @Test
-    void shouldHearThatItsCertificateIsRefused() throws IOException, GeneralSecurityException {
-        JoinBundle own = bundle(authority, LOOPBACK);
-        JoinBundle strange = bundle(Authority.create(dir.resolve("other")), LOOPBACK);
+    void shouldDetectARejectedClientCertificate() throws IOException, GeneralSecurityException {
+        JoinBundle memberBundle = bundle(authority, LOOPBACK);
+        JoinBundle untrustedBundle = bundle(Authority.create(dir.resolve("other")), LOOPBACK);
         KeyStore keys = KeyStore.getInstance("PKCS12");
         keys.load(
-                new ByteArrayInputStream(strange.keyStore()), strange.password().toCharArray());
+                new ByteArrayInputStream(untrustedBundle.keyStore()), untrustedBundle.password().toCharArray());
         KeyManagerFactory factory = KeyManagerFactory.getInstance("PKIX");
-        factory.init(keys, strange.password().toCharArray());
+        factory.init(keys, untrustedBundle.password().toCharArray());
         KeyStore trust = KeyStore.getInstance("PKCS12");
-        trust.load(new ByteArrayInputStream(own.trustStore()), own.password().toCharArray());
+        trust.load(new ByteArrayInputStream(memberBundle.trustStore()), memberBundle.password().toCharArray());
         TrustManagerFactory trusted = TrustManagerFactory.getInstance("PKIX");
         trusted.init(trust);
-        SSLContext stranger = SSLContext.getInstance("TLSv1.3");
-        stranger.init(factory.getKeyManagers(), trusted.getTrustManagers(), null);
+        SSLContext untrustedContext = SSLContext.getInstance("TLSv1.3");
+        untrustedContext.init(factory.getKeyManagers(), trusted.getTrustManagers(), null);
 
-        JoinKeys nodeKeys = JoinKeys.of(own);
+        JoinKeys nodeKeys = JoinKeys.of(memberBundle);
         // Repeat, because the server may close before or after the client has sent the end of the handshake.
         for (int attempt = 0; attempt < 40; attempt++) {
-            try (ServerSocket server = node(nodeKeys)) {
-                ControlTry tried = probe(stranger).reach(LOOPBACK, server.getLocalPort());
-                assertThat(tried.reach()).as(tried.detail()).isEqualTo(Reach.NOT_LET_IN);
+            try (ServerSocket server = startTlsServer(nodeKeys)) {
+                ControlTry result = probe(untrustedContext).reach(LOOPBACK, server.getLocalPort());
+                assertThat(result.reach()).as(result.detail()).isEqualTo(Reach.NOT_LET_IN);
             }
         }
     }
 
     @Test
-    void shouldNotWaitForeverForWhatSpeaksNoTls() throws IOException {
+    void shouldTimeOutOnAServerWithoutTls() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getByName(LOOPBACK))) {
             serve(silent);
 

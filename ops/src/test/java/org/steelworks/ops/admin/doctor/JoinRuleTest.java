@@ -22,15 +22,15 @@ class JoinRuleTest {
             new JoinFacts.Port(true, 7711, ""));
 
     private Instant now = ISSUED.plusSeconds(600);
-    private HostPlace place = HERE;
+    private HostPlace location = HERE;
     private Optional<LoopbackRule.Problem> loopback = Optional.empty();
     private List<JoinFacts.Port> ports = FREE;
-    private List<ControlTry> controls = List.of(tried(Reach.LET_IN, ""));
+    private List<ControlTry> controls = List.of(probeResult(Reach.LET_IN, ""));
     private int mtu = 1500;
     private long sharedFree = 64L << 20;
     private int socketBuffer = 2 << 20;
 
-    private static ControlTry tried(Reach reach, String detail) {
+    private static ControlTry probeResult(Reach reach, String detail) {
         return new ControlTry("10.0.0.2", "10.0.0.1", 7701, reach, detail);
     }
 
@@ -43,7 +43,7 @@ class JoinRuleTest {
                         ISSUED.minus(Duration.ofDays(1)),
                         ISSUED,
                         ISSUED.plus(Duration.ofDays(3650)),
-                        place,
+                        location,
                         "",
                         loopback,
                         ports,
@@ -57,16 +57,16 @@ class JoinRuleTest {
     /** Asserts that exactly one finding is not OK, and returns it. */
     private Finding fault() {
         List<Finding> faults =
-                findings().stream().filter(each -> each.state() != State.OK).toList();
+                findings().stream().filter(finding -> finding.state() != State.OK).toList();
         assertThat(faults).hasSize(1);
         assertThat(faults.get(0).advice()).isNotEmpty();
         return faults.get(0);
     }
 
     @Test
-    void shouldShowWhatPasses() {
+    void shouldListPassingChecks() {
         assertThat(findings())
-                .allMatch(each -> each.state() == State.OK && each.advice().isEmpty())
+                .allMatch(finding -> finding.state() == State.OK && finding.advice().isEmpty())
                 .extracting(Finding::item)
                 .containsExactly(
                         "address",
@@ -85,11 +85,11 @@ class JoinRuleTest {
 
     @Test
     void shouldNameTheAddressThatTheFileIsFor() {
-        place = new HostPlace(true, false, false, List.of("10.0.0.3", "10.1.0.3"));
+        location = new HostPlace(true, false, false, List.of("10.0.0.3", "10.1.0.3"));
         assertThat(fault().found())
                 .isEqualTo("the file is for the machine at 10.0.0.2, and this one has 10.0.0.3, 10.1.0.3");
 
-        place = new HostPlace(false, false, false, List.of());
+        location = new HostPlace(false, false, false, List.of());
         assertThat(fault().found()).contains("a name that cannot be resolved here");
     }
 
@@ -103,7 +103,7 @@ class JoinRuleTest {
     }
 
     @Test
-    void shouldTellAWrongClock() {
+    void shouldReportAWrongClock() {
         now = ISSUED.minusSeconds(300);
         assertThat(fault().state()).isEqualTo(State.WARNING);
         assertThat(fault().found())
@@ -116,7 +116,7 @@ class JoinRuleTest {
 
         now = ISSUED.minus(Duration.ofDays(2));
         assertThat(findings())
-                .filteredOn(each -> each.state() == State.MISSING)
+                .filteredOn(finding -> finding.state() == State.MISSING)
                 .extracting(Finding::found)
                 .containsExactly("it is valid from 2026-02-28T12:00:00Z, and the clock here says 2026-02-27T12:00:00Z");
     }
@@ -130,29 +130,29 @@ class JoinRuleTest {
     }
 
     @Test
-    void shouldSayFromWhereToWhereAndWhichPort() {
-        controls = List.of(tried(Reach.SILENT, "waited 5 s"));
+    void shouldReportSourceDestinationAndPort() {
+        controls = List.of(probeResult(Reach.SILENT, "waited 5 s"));
         assertThat(fault().found()).isEqualTo("no answer from 10.0.0.2 to 10.0.0.1, TCP port 7701: waited 5 s");
         assertThat(fault().advice())
                 .contains("allow TCP port 7701 through every firewall between 10.0.0.2 and 10.0.0.1");
 
-        controls = List.of(tried(Reach.NOTHING_LISTENS, ""));
+        controls = List.of(probeResult(Reach.NOTHING_LISTENS, ""));
         assertThat(fault().found()).contains("from 10.0.0.2 to 10.0.0.1, TCP port 7701", "closed port");
 
-        controls = List.of(tried(Reach.NO_WAY, "Network is unreachable"));
+        controls = List.of(probeResult(Reach.NO_WAY, "Network is unreachable"));
         assertThat(fault().found()).contains("from 10.0.0.2 to 10.0.0.1", "Network is unreachable");
     }
 
     @Test
-    void shouldSayWhyTheControlNodeAndThisMachineDoNotTrustOneAnother() {
-        controls = List.of(tried(Reach.OTHER_AUTHORITY, "path validation"));
+    void shouldExplainTlsFailures() {
+        controls = List.of(probeResult(Reach.OTHER_AUTHORITY, "path validation"));
         assertThat(fault().item()).isEqualTo("TLS");
         assertThat(fault().found()).contains("10.0.0.1:7701 belongs to another cluster");
 
-        controls = List.of(tried(Reach.OUT_OF_TIME, ""));
+        controls = List.of(probeResult(Reach.OUT_OF_TIME, ""));
         assertThat(fault().found()).contains("is not valid at 2026-03-01T12:10:00Z, the time here");
 
-        controls = List.of(tried(Reach.NOT_LET_IN, "bad_certificate"));
+        controls = List.of(probeResult(Reach.NOT_LET_IN, "bad_certificate"));
         assertThat(fault().found()).contains("refuses this machine's certificate: bad_certificate");
     }
 
@@ -163,11 +163,11 @@ class JoinRuleTest {
         assertThat(findings())
                 .extracting(Finding::item, Finding::state)
                 .contains(org.assertj.core.groups.Tuple.tuple("control node", State.OK))
-                .noneMatch(each -> each.toList().contains("TLS"));
+                .noneMatch(finding -> finding.toList().contains("TLS"));
     }
 
     @Test
-    void shouldMeasureTheDataPlane() {
+    void shouldCheckDataPlaneRequirements() {
         mtu = 1435;
         assertThat(fault().found()).contains("packets of 1435 bytes", "makes packets of 1436");
         mtu = 1436;

@@ -20,7 +20,7 @@ class JobStorageTest {
         "postgres://steel@db/mill, jdbc:postgresql://db/mill, steel, from-file",
         "jdbc:postgresql://db/mill?user=steel, jdbc:postgresql://db/mill?user=steel, '', from-file",
     })
-    void shouldReadAddressesOfDatabases(String address, String url, String user, String password) {
+    void shouldParseDatabaseAddresses(String address, String url, String user, String password) {
         assertThat(JobStorage.of(address, "from-file", DIR, false))
                 .isEqualTo(new JobStorage(url, user, password, "/shared/steel", false));
     }
@@ -35,14 +35,14 @@ class JobStorageTest {
         "'postgresql://steel:canary@db1,/mill'",
         "postgresql://steel:canary@db/mill?target_session_attrs=standby"
     })
-    void shouldSayHowAnAddressLooksWithoutShowingIt(String address) {
+    void shouldExplainTheFormatWithoutLeakingTheAddress(String address) {
         assertThatThrownBy(() -> JobStorage.of(address, "", DIR, false))
                 .hasMessageContaining("postgresql://USER:PASSWORD@HOST:5432/DATABASE")
                 .hasMessageNotContaining("canary");
     }
 
     @Test
-    void shouldNeedAPathThatIsTheSameEverywhere() {
+    void shouldRequireAnAbsolutePath() {
         assertThatThrownBy(() -> JobStorage.of("postgresql://steel@db/mill", "", Path.of("jobs"), true))
                 .hasMessageContaining("give an absolute path");
     }

@@ -36,21 +36,21 @@ class JoinBundleTest {
     }
 
     @Test
-    void shouldGiveANodeAKeyForItsHostThatTheAuthoritySigned() throws Exception {
+    void shouldIssueASignedCertificateForTheHost() throws Exception {
         JoinBundle bundle = issue("gpu-2", "192.0.2.7");
         JoinBundle named = issue("gpu-3", "gpu-3.example.org");
 
-        X509Certificate own = certificate(bundle.keyStore(), bundle.password(), "node");
-        own.verify(
+        X509Certificate nodeCertificate = certificate(bundle.keyStore(), bundle.password(), "node");
+        nodeCertificate.verify(
                 certificate(bundle.trustStore(), bundle.password(), "authority").getPublicKey());
-        assertThat(own.getSubjectAlternativeNames()).containsExactly(List.of(7, "192.0.2.7"));
-        assertThat(own.getBasicConstraints()).as("it signs nobody else").isEqualTo(-1);
+        assertThat(nodeCertificate.getSubjectAlternativeNames()).containsExactly(List.of(7, "192.0.2.7"));
+        assertThat(nodeCertificate.getBasicConstraints()).as("it signs nobody else").isEqualTo(-1);
         assertThat(certificate(named.keyStore(), named.password(), "node").getSubjectAlternativeNames())
                 .containsExactly(List.of(2, "gpu-3.example.org"));
     }
 
     @Test
-    void shouldBeWhatANodeStartsFrom() throws IOException {
+    void shouldUnpackIntoNodeSettings() throws IOException {
         Path file = dir.resolve("gpu-2.join");
         issue("gpu-2", "127.0.0.1").write(file);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -58,13 +58,13 @@ class JoinBundleTest {
 
         Path settings = JoinBundle.read(file).unpack(dir.resolve("node"), 3, false);
 
-        assertThat(NodeFile.read(settings, LocalSettings.NONE).described())
+        assertThat(NodeFile.read(settings, LocalSettings.NONE).description())
                 .isEqualTo("gpu-2 [gpu] at 127.0.0.1:7701, joins 127.0.0.1:7701");
         assertThat(Files.readString(settings)).contains("worker.slots = 3");
     }
 
     @Test
-    void shouldTellControlNodesWhatTheyShare() throws IOException {
+    void shouldConfigureSharedStorageOnControlNodes() throws IOException {
         List<String> control = List.of("127.0.0.1:7701", "127.0.0.2:7701", "127.0.0.3:7701");
         JobStorage jobs = JobStorage.of("postgresql://steel:canary@10.0.0.9/mill", "", Path.of("/shared/steel"), false);
         Path file = dir.resolve("node-2.join");
@@ -82,7 +82,7 @@ class JoinBundleTest {
         JoinBundle bundle = JoinBundle.read(file);
         Path settings = bundle.unpack(dir.resolve("node"), 0, false);
 
-        assertThat(NodeFile.read(settings, LocalSettings.NONE).joins())
+        assertThat(NodeFile.read(settings, LocalSettings.NONE).seedNodesText())
                 .isEqualTo("127.0.0.1:7701 or 127.0.0.2:7701 or 127.0.0.3:7701");
         assertThat(Files.readString(settings))
                 .contains("control-nodes = 3", "dir = \"/shared/steel\"", "url = \"jdbc:postgresql://10.0.0.9/mill\"")
@@ -91,7 +91,7 @@ class JoinBundleTest {
     }
 
     @Test
-    void shouldSayWhyAMachineCannotUseIt() throws IOException {
+    void shouldExplainWhyAMachineCannotUseTheFile() throws IOException {
         JoinBundle bundle = issue("gpu-2", "127.0.0.1");
         Instant now = Instant.now();
 
@@ -108,12 +108,12 @@ class JoinBundleTest {
     }
 
     @Test
-    void shouldRefuseWhatIsNoSuchFile() throws IOException {
-        Path cut = dir.resolve("cut.join");
-        issue("gpu-2", "127.0.0.1").write(cut);
-        Files.write(cut, java.util.Arrays.copyOf(Files.readAllBytes(cut), 500));
+    void shouldRejectInvalidJoinFiles() throws IOException {
+        Path truncated = dir.resolve("cut.join");
+        issue("gpu-2", "127.0.0.1").write(truncated);
+        Files.write(truncated, java.util.Arrays.copyOf(Files.readAllBytes(truncated), 500));
 
-        assertThatThrownBy(() -> JoinBundle.read(cut)).hasMessageContaining("or was truncated when it was copied");
+        assertThatThrownBy(() -> JoinBundle.read(truncated)).hasMessageContaining("or was truncated when it was copied");
         assertThatThrownBy(() -> JoinBundle.read(dir.resolve("none.join")))
                 .hasMessageContaining("there is no such file");
         Path other = Files.writeString(dir.resolve("other.join"), "{\"format\": 2}");
@@ -121,7 +121,7 @@ class JoinBundleTest {
     }
 
     @Test
-    void shouldKeepTheAuthorityThatThereIs() throws IOException {
+    void shouldNotOverwriteAnExistingAuthority() throws IOException {
         issue("gpu-2", "127.0.0.1");
 
         assertThatThrownBy(() -> Authority.create(dir.resolve("authority")))
@@ -151,10 +151,10 @@ class JoinBundleTest {
         HostPlace debian = new HostPlace(true, true, true, List.of("10.0.0.2"));
         HostPlace elsewhere = new HostPlace(true, false, false, List.of("10.0.0.2"));
 
-        LoopbackRule.Problem alone =
+        LoopbackRule.Problem problem =
                 LoopbackRule.decide("mill", debian, List.of(debian)).orElseThrow();
-        assertThat(alone.fatal()).isFalse();
-        assertThat(alone.advice()).contains("/etc/hosts", "10.0.0.2");
+        assertThat(problem.fatal()).isFalse();
+        assertThat(problem.advice()).contains("/etc/hosts", "10.0.0.2");
         assertThat(LoopbackRule.decide("mill", debian, List.of(debian, elsewhere))
                         .orElseThrow()
                         .fatal())

@@ -112,7 +112,7 @@ class RegistryTest {
         assertThat(dir.resolve("refused")).doesNotExist();
     }
 
-    private static Invitation at(Invitation invitation, int port) {
+    private static Invitation withControlPort(Invitation invitation, int port) {
         return new Invitation(
                 1, List.of(HOST + ":" + port), invitation.authority(), invitation.invitation(), invitation.signature());
     }
@@ -141,7 +141,7 @@ class RegistryTest {
     @Test
     void shouldSpendNoSecondUseAfterALostAnswer() throws Exception {
         Invitation invitation = invite(1);
-        KeyPair pair = Certificates.pair();
+        KeyPair pair = Certificates.generateKeyPair();
         byte[] key = pair.getPublic().getEncoded();
         Files.write(
                 Files.createDirectory(dir.resolve("a")).resolve("enrolment.key"),
@@ -153,8 +153,8 @@ class RegistryTest {
 
         assertThat(JoinKeys.of(enrol(invitation, "a")).pair().getPublic()).isEqualTo(pair.getPublic());
         assertThat(dir.resolve("a/enrolment.key")).doesNotExist();
-        byte[] foreign = Certificates.sign(Certificates.pair().getPrivate(), Enrol.claim("a", HOST));
-        assertThatThrownBy(() -> client.ask(new Enrol(invitation, "a", HOST, key, foreign), Enrolled.class))
+        byte[] untrusted = Certificates.sign(Certificates.generateKeyPair().getPrivate(), Enrol.claim("a", HOST));
+        assertThatThrownBy(() -> client.ask(new Enrol(invitation, "a", HOST, key, untrusted), Enrolled.class))
                 .hasMessageContaining("not signed with its key");
     }
 
@@ -169,7 +169,7 @@ class RegistryTest {
                     .mapToObj(i -> CompletableFuture.supplyAsync(
                             () -> {
                                 try {
-                                    enrol(i % 2 == 0 ? invitation : at(invitation, second), "m" + i);
+                                    enrol(i % 2 == 0 ? invitation : withControlPort(invitation, second), "m" + i);
                                     return "enrolled";
                                 } catch (IOException e) {
                                     assertThat(dir.resolve("m" + i)).doesNotExist();
@@ -187,23 +187,23 @@ class RegistryTest {
     }
 
     @Test
-    void shouldRefuseWithTheCauseAndLeaveNothing() throws Exception {
+    void shouldRefuseWithTheCauseAndLeaveNoFiles() throws Exception {
         Invitation invitation = invite(9);
         Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU);
         cluster(dir.resolve("other"), control.port());
-        Invitation foreign = Invitation.issue(dir.resolve("other"), 1, Duration.ofHours(1), GPU);
+        Invitation untrusted = Invitation.issue(dir.resolve("other"), 1, Duration.ofHours(1), GPU);
         enrol(invitation, "a");
         RegistryService.revocation(
                 JoinBundle.issue(Authority.open(certificates), "later", HOST, 0, 0, GPU, control.control(), null));
 
         assertRefused(expired, "b", null, "expired at");
-        assertRefused(foreign, "b", null, "belongs to another cluster");
+        assertRefused(untrusted, "b", null, "belongs to another cluster");
         for (String taken : List.of("a", "node-1", "later")) {
             assertRefused(invitation, taken, null, "the name " + taken + " belongs to another machine");
         }
         assertRefused(invitation, "b", "::1", "IPv6");
         assertRefused(invitation, "b", "192.0.2.7", "is not this machine");
-        assertThatThrownBy(() -> enrol(foreign, "a")).hasMessageContaining("holds a node of another cluster");
+        assertThatThrownBy(() -> enrol(untrusted, "a")).hasMessageContaining("holds a node of another cluster");
 
         new RegistryAdministration(certificates)
                 .revokeInvitation(invitation.terms().id());
@@ -211,7 +211,7 @@ class RegistryTest {
     }
 
     @Test
-    void shouldCheckOnTheControlNodeWhatAMachineCouldSkip() throws Exception {
+    void shouldValidateRequestsOnTheControlNode() throws Exception {
         Registrar registrar = serve(freePort());
         Invitation invitation = invite(1);
         Invitation edited = new Invitation(
@@ -244,7 +244,7 @@ class RegistryTest {
     void shouldKeepTheNewDataKeyFromARevokedMachineAndFreeItsName() throws Exception {
         Invitation invitation = invite(9);
         JoinBundle revoked = enrol(invitation, "a");
-        JoinBundle staying = enrol(invitation, "b");
+        JoinBundle remaining = enrol(invitation, "b");
         RegistryAdministration administration = new RegistryAdministration(certificates);
         assertThatThrownBy(() -> administration.revoke("typo", false)).hasMessageContaining("knows no machine typo");
         assertThatThrownBy(() -> administration.revoke("node-1", true)).hasMessageContaining("is a control node");
@@ -258,24 +258,24 @@ class RegistryTest {
 
         String key = Files.readString(certificates.resolve("data.key"));
         Current current =
-                new RegistryClient(JoinKeys.of(staying).context(), control.control()).ask(new Fetch(0), Current.class);
+                new RegistryClient(JoinKeys.of(remaining).context(), control.control()).ask(new Fetch(0), Current.class);
         assertThat(current.dataKeys()).containsExactly(key).doesNotContain(revoked.dataKey());
         assertThat(current.revoked().times().get("a")).isAfter(before);
         assertThat(RegistryService.revocation(revoked)).contains("the certificate of a was revoked");
         assertThatThrownBy(() -> enrol(invitation, "a")).hasMessageContaining("a was revoked");
 
         Path folder = dir.resolve("b");
-        staying.unpack(folder, 0, false);
-        RegistryService.start(staying, folder, null).close();
-        staying.unpack(folder, 0, false);
+        remaining.unpack(folder, 0, false);
+        RegistryService.start(remaining, folder, null).close();
+        remaining.unpack(folder, 0, false);
         assertThat(folder.resolve("data.key"))
                 .as("after a restart with the old file")
                 .hasContent(key);
         assertThat(folder.resolve("revoked.txt")).content().startsWith("a ");
 
-        JoinBundle again = enrol(invite(1), "a");
-        assertThat(RegistryService.revocation(again)).isEmpty();
-        assertThat(again.dataKey()).isEqualTo(key);
+        JoinBundle reenrolled = enrol(invite(1), "a");
+        assertThat(RegistryService.revocation(reenrolled)).isEmpty();
+        assertThat(reenrolled.dataKey()).isEqualTo(key);
         assertThat(RegistryService.revocation(revoked)).isNotEmpty();
     }
 }

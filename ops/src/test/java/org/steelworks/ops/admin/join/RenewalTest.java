@@ -55,8 +55,8 @@ class RenewalTest {
     void shouldIssueCertificatesThatStrictClientsAccept() throws Exception {
         JoinBundle bundle = issue(Authority.create(dir.resolve("new")));
 
-        assertThat(strictly(bundle, "sslserver")).endsWith(": OK");
-        assertThat(strictly(bundle, "sslclient")).endsWith(": OK");
+        assertThat(verifyStrictly(bundle, "sslserver")).endsWith(": OK");
+        assertThat(verifyStrictly(bundle, "sslclient")).endsWith(": OK");
         assertThat(certificate(bundle).getExtendedKeyUsage())
                 .as("serverAuth and clientAuth")
                 .containsExactly("1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2");
@@ -66,13 +66,13 @@ class RenewalTest {
     void shouldRenewAnOldClusterOneMachineAtATime() throws Exception {
         JoinBundle old = oldCluster();
         JoinBundle addedBefore = issue(Authority.open(dir));
-        assertThat(strictly(old, "sslserver")).contains("verification failed");
+        assertThat(verifyStrictly(old, "sslserver")).contains("verification failed");
 
         assertThat(Renewal.renew(dir)).containsExactly(dir.resolve("node-1.join"));
 
         JoinBundle renewed = JoinBundle.read(dir.resolve("node-1.join"));
-        assertThat(strictly(renewed, "sslserver")).endsWith(": OK");
-        assertThat(strictly(issue(Authority.open(dir)), "sslserver")).endsWith(": OK");
+        assertThat(verifyStrictly(renewed, "sslserver")).endsWith(": OK");
+        assertThat(verifyStrictly(issue(Authority.open(dir)), "sslserver")).endsWith(": OK");
         List<SSLContext> all = List.of(
                 JoinKeys.of(old).context(),
                 JoinKeys.of(addedBefore).context(),
@@ -85,7 +85,7 @@ class RenewalTest {
     }
 
     @Test
-    void shouldChangeNothingWhereAFileIsOfAnotherCluster() throws Exception {
+    void shouldChangeNothingIfAFileBelongsToAnotherCluster() throws Exception {
         oldCluster();
         issue(Authority.create(dir.resolve("other"))).write(dir.resolve("stranger.join"));
         byte[] authority = Files.readAllBytes(dir.resolve(Authority.KEY_FILE));
@@ -105,7 +105,7 @@ class RenewalTest {
         return (X509Certificate) store.getCertificate("node");
     }
 
-    private String strictly(JoinBundle bundle, String purpose) throws Exception {
+    private String verifyStrictly(JoinBundle bundle, String purpose) throws Exception {
         Path authority =
                 Files.writeString(dir.resolve("ca.pem"), JoinKeys.of(bundle).authority());
         String encoded =
@@ -172,7 +172,7 @@ class RenewalTest {
         return bundle;
     }
 
-    private static X509Certificate oldCertificate(X500Name subject, KeyPair own, KeyPair signer) throws Exception {
+    private static X509Certificate oldCertificate(X500Name subject, KeyPair subjectKeys, KeyPair signer) throws Exception {
         boolean authority = subject.equals(AUTHORITY);
         Instant now = Instant.now();
         JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
@@ -181,7 +181,7 @@ class RenewalTest {
                 Date.from(now.minus(Duration.ofDays(1))),
                 Date.from(now.plus(Duration.ofDays(1))),
                 subject,
-                own.getPublic());
+                subjectKeys.getPublic());
         builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(authority));
         if (!authority) {
             builder.addExtension(

@@ -22,12 +22,12 @@ import org.steelworks.core.testkit.WrongInputs;
 /** A damaged invitation, and a damaged request to the registry port, are refused. */
 @ExtendWith(SeedExtension.class)
 class WrongInvitationTest implements Fuzzed {
-    private static final long MOST_MEMORY = 1L << 28;
+    private static final long MAX_MEMORY = 1L << 28;
 
     @Test
     void shouldReadOrRefuseAnyBytes(@TempDir Path folder, Random random) throws Exception {
         for (WrongInputs reader : readers(folder)) {
-            reader.give(150, random);
+            reader.run(150, random);
         }
     }
 
@@ -36,29 +36,29 @@ class WrongInvitationTest implements Fuzzed {
         Path certificates = folder.resolve("certs");
         List<String> control = List.of("127.0.0.1:7701");
         Authority authority = Authority.create(certificates);
-        JoinBundle own = JoinBundle.issue(authority, "node-1", "127.0.0.1", 7701, 0, List.of("control"), control, null);
+        JoinBundle controlBundle = JoinBundle.issue(authority, "node-1", "127.0.0.1", 7701, 0, List.of("control"), control, null);
         Files.write(certificates.resolve(Authority.CONTROL_FILE), control);
         Invitation invitation = Invitation.issue(certificates, 1, Duration.ofHours(1), List.of("gpu"));
         Path file = folder.resolve("workers.invite");
         invitation.write(file);
         Registrar registrar = new Registrar(
-                own,
+                controlBundle,
                 authority.certificate(),
                 new RegistryDatabase(new JobSettings.Database(JobSettings.Database.Kind.H2, "jdbc:h2:mem:", "", "", 1)),
                 Map::of);
         ByteArrayOutputStream request = new ByteArrayOutputStream();
-        byte[] key = Certificates.pair().getPublic().getEncoded();
+        byte[] key = Certificates.generateKeyPair().getPublic().getEncoded();
         RegistryProtocol.write(request, new RegistryProtocol.Enrol(invitation, "a", "a.example", key, new byte[70]));
         return List.of(
                 new WrongInputs(
                         List.of(Files.readAllBytes(file)),
                         IOException.class,
-                        MOST_MEMORY,
+                        MAX_MEMORY,
                         input -> Invitation.read(Files.write(file, input))),
                 new WrongInputs(
                         List.of(request.toByteArray()),
                         IOException.class,
-                        MOST_MEMORY,
+                        MAX_MEMORY,
                         input -> registrar.answer(
                                 RegistryProtocol.read(
                                         new ByteArrayInputStream(input), RegistryProtocol.Request.class, 1 << 20),

@@ -59,7 +59,7 @@ class JoinedFolderTest {
     }
 
     @Test
-    void shouldBackItUpAndRestoreItPrivate() throws IOException {
+    void shouldRestoreABackupWithPrivatePermissions() throws IOException {
         NodeBackup.write(node, zip, (done, total) -> {});
         Files.move(node, dir.resolve("lost"));
 
@@ -89,7 +89,7 @@ class JoinedFolderTest {
     }
 
     @Test
-    void shouldLeaveNothingOfARefusedBackup() throws IOException {
+    void shouldLeaveNoFileAfterARefusedBackup() throws IOException {
         try (FileChannel channel = FileChannel.open(journal, StandardOpenOption.WRITE);
                 FileLock running = channel.lock()) {
             assertThatThrownBy(() -> NodeBackup.write(node, zip, (done, total) -> {}))

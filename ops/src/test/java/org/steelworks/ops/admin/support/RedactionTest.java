@@ -25,20 +25,20 @@ class RedactionTest {
                 "SignedHeaders=host, Signature=%s",
                 "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\nmore"
             })
-    void noTextKeepsOne(String text) {
-        assertThat(Redaction.without(text.formatted(CANARY)))
+    void shouldRedactSecrets(String text) {
+        assertThat(Redaction.redact(text.formatted(CANARY)))
                 .doesNotContain(CANARY)
                 .contains("(left out)");
     }
 
     @Test
-    void whatIsNoneStays() {
+    void shouldKeepOrdinaryTextAndRecognizeSecretFiles() {
         String text = "step 12 loss 3.1 tokens_per_second 900 tokens 4096 http://127.0.0.1:7600/ui steel_train_loss 1";
 
-        assertThat(Redaction.without(text)).isEqualTo(text);
-        assertThat(Redaction.isOne(Path.of("node/token"))).isTrue();
-        assertThat(Redaction.isOne(Path.of("node/tokens.json"))).isTrue();
-        assertThat(Redaction.isOne(Path.of("gpu-2.join"))).isTrue();
-        assertThat(Redaction.isOne(Path.of("worker-0.log"))).isFalse();
+        assertThat(Redaction.redact(text)).isEqualTo(text);
+        assertThat(Redaction.isSecretFile(Path.of("node/token"))).isTrue();
+        assertThat(Redaction.isSecretFile(Path.of("node/tokens.json"))).isTrue();
+        assertThat(Redaction.isSecretFile(Path.of("gpu-2.join"))).isTrue();
+        assertThat(Redaction.isSecretFile(Path.of("worker-0.log"))).isFalse();
     }
 }

@@ -17,7 +17,7 @@ class AttentionListTest {
     }
 
     @Test
-    void shouldStandAboveTheTablesWithReasonAndWhatToDo() throws Exception {
+    void shouldPrintAlertsWithReasonAndHintAboveTheTables() throws Exception {
         String out = status(
                 """
                 {"members": [], "workers": [], "jobs": [], "attention": [
@@ -40,7 +40,7 @@ class AttentionListTest {
     }
 
     @Test
-    void shouldTakeTheStatusOfAClusterThatKnowsNoAttentions() throws Exception {
+    void shouldAcceptAStatusWithoutAlerts() throws Exception {
         assertThat(status("{\"members\": [], \"workers\": [], \"jobs\": []}")).startsWith("MEMBER");
     }
 }

@@ -25,7 +25,7 @@ class ClusterOptionsTest {
     }
 
     @Test
-    void shouldNameWhatHoldsTheWrongAddress() {
+    void shouldNameTheSourceOfAnInvalidAddress() {
         assertThatThrownBy(() -> ClusterOptions.address(null, "节点"))
                 .hasMessage("STEEL_CLUSTER '节点' is not a valid URL: give one such as http://127.0.0.1:7600");
         assertThatThrownBy(() -> ClusterOptions.address("b.example:7600", "http://b.example"))

@@ -17,7 +17,7 @@ class MemberTableTest {
     }
 
     @Test
-    void shouldShowWhatEachMachineHasAndRuns() throws Exception {
+    void shouldShowEachMachinesHardwareAndBuild() throws Exception {
         assertThat(
                         table(
                                 """

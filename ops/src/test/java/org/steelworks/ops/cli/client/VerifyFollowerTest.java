@@ -8,14 +8,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class VerifyFollowerTest {
     @Test
-    void shouldKnowAJobByItsKind() {
+    void shouldRecognizeAJobIdByItsKind() {
         assertThat(VerifyFollower.isJob("pretrain-0003")).isTrue();
         assertThat(VerifyFollower.isJob("grpo-12")).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"run", "run-2", "my/pretrain-0003", "pretrain-", "-3", "pretrain-0003-old", "/pretrain-1"})
-    void shouldTakeAnyOtherWordForAFolder(String word) {
+    void shouldTreatOtherArgumentsAsFolders(String word) {
         assertThat(VerifyFollower.isJob(word)).isFalse();
     }
 }

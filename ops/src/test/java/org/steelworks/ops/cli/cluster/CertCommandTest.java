@@ -20,14 +20,14 @@ class CertCommandTest {
     @TempDir
     Path dir;
 
-    private CliRun cert(String what, Object... arguments) {
-        List<Object> all = new ArrayList<>(List.of("cert", what, "--dir", dir.resolve("certificates")));
+    private CliRun cert(String subcommand, Object... arguments) {
+        List<Object> all = new ArrayList<>(List.of("cert", subcommand, "--dir", dir.resolve("certificates")));
         all.addAll(List.of(arguments));
         return CliRun.of(all.toArray());
     }
 
     private JoinBundle bundle(String node) throws Exception {
-        return JoinBundle.read(dir.resolve("certificates").resolve(node + JoinBundle.ENDING));
+        return JoinBundle.read(dir.resolve("certificates").resolve(node + JoinBundle.EXTENSION));
     }
 
     @Test
@@ -43,13 +43,13 @@ class CertCommandTest {
     }
 
     @Test
-    void shouldTellAllMachinesOfAllControlNodes() throws Exception {
-        List<Object> three = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3"));
-        three.addAll(List.of(SHARED));
-        CliRun made = cert("init", three.toArray());
-        assertThat(made.exitCode()).as(made.err()).isZero();
-        assertThat(made.out().lines()).hasSize(3);
-        assertThat(made.out() + made.err()).doesNotContain("canary");
+    void shouldListAllControlNodesInEveryJoinFile() throws Exception {
+        List<Object> arguments = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3"));
+        arguments.addAll(List.of(SHARED));
+        CliRun result = cert("init", arguments.toArray());
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(result.out().lines()).hasSize(3);
+        assertThat(result.out() + result.err()).doesNotContain("canary");
         assertThat(cert("node", "gpu-4", "--host", "10.0.0.4").exitCode()).isZero();
 
         for (String node : List.of("node-1", "node-3", "gpu-4")) {
@@ -68,19 +68,19 @@ class CertCommandTest {
         "'10.0.0.1,10.0.0.2,10.0.0.3', node-1, a different name for each address",
         "'10.0.0.1,10.0.0.2,10.0.0.3', 'a,b,c', give both --database and --jobs-dir",
     })
-    void shouldRefuseControlNodesThatCannotWorkTogether(String hosts, String names, String why) {
+    void shouldRefuseControlNodesThatCannotWorkTogether(String hosts, String names, String reason) {
         CliRun refused = cert("init", "--host", hosts, "--name", names);
 
         assertThat(refused.exitCode()).isEqualTo(2);
-        assertThat(refused.err()).contains(why);
+        assertThat(refused.err()).contains(reason);
         assertThat(dir.resolve("certificates")).doesNotExist();
     }
 
     @Test
     void shouldRenewEveryFileWithItsSettings() throws Exception {
-        List<Object> three = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3", "--port", 7801));
-        three.addAll(List.of(SHARED));
-        assertThat(cert("init", three.toArray()).exitCode()).isZero();
+        List<Object> arguments = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3", "--port", 7801));
+        arguments.addAll(List.of(SHARED));
+        assertThat(cert("init", arguments.toArray()).exitCode()).isZero();
         JoinBundle before = bundle("node-2");
 
         CliRun renewed = cert("renew");
@@ -102,14 +102,14 @@ class CertCommandTest {
         "10.0.0.1:7701, includes a port",
         "10.0.0.256, IPv4 address"
     })
-    void shouldRefuseAnUnusableHostBeforeWritingAnything(String host, String why) {
+    void shouldRefuseAnUnusableHostBeforeWritingAnything(String host, String reason) {
         CliRun init = cert("init", "--host", host);
         assertThat(init.exitCode()).isEqualTo(2);
-        assertThat(init.err()).contains(host, why);
+        assertThat(init.err()).contains(host, reason);
         assertThat(dir.resolve("certificates")).doesNotExist();
 
         assertThat(cert("init", "--host", "10.0.0.1").exitCode()).isZero();
-        assertThat(cert("node", "gpu-2", "--host", host).err()).contains(host, why);
+        assertThat(cert("node", "gpu-2", "--host", host).err()).contains(host, reason);
         assertThat(dir.resolve("certificates/gpu-2.join")).doesNotExist();
     }
 }

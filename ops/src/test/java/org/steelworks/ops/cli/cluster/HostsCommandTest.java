@@ -14,7 +14,7 @@ import org.steelworks.ops.cli.SshMachine;
 class HostsCommandTest {
     /** Without -q, ssh warns on standard error that it has added the host's key. */
     @Test
-    void shouldTellWarningsOfSshFromFailures(@TempDir Path dir) throws Exception {
+    void shouldDistinguishSshWarningsFromFailures(@TempDir Path dir) throws Exception {
         Path program = Files.writeString(
                 Files.createDirectory(dir.resolve("current")).resolve("steel"), "#!/bin/sh\necho 'steel 1.0'\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();

@@ -22,7 +22,7 @@ class FittedLineTest {
     }
 
     @Test
-    void shouldGiveTheCurveWhatIsLeftUpToTwentyFourBars() {
+    void shouldGrowTheSparklineUpToTwentyFourBars() {
         assertThat(line().fit(200, DisplayWidth.NARROW))
                 .isEqualTo("step 5/9  " + "▁".repeat(24) + "  lr 0.1  9 tok/s  left 0:05");
         assertThat(line().fit(50, DisplayWidth.NARROW))
@@ -30,7 +30,7 @@ class FittedLineTest {
     }
 
     @Test
-    void shouldLeaveOutTheHighestRankFirstAndCutAtLast() {
+    void shouldDropTheHighestRankFirstAndThenTruncate() {
         assertThat(line().fit(45, DisplayWidth.NARROW)).isEqualTo("step 5/9  ▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁  9 tok/s  left 0:05");
         assertThat(line().fit(30, DisplayWidth.NARROW)).isEqualTo("step 5/9  9 tok/s  left 0:05");
         assertThat(line().fit(20, DisplayWidth.NARROW)).isEqualTo("step 5/9  left 0:05");
@@ -51,7 +51,7 @@ class FittedLineTest {
         assertThat(DisplayWidth.NARROW.of("ab苹果，▁")).isEqualTo(2 + 4 + 2 + 1);
         assertThat(EAST_ASIAN.of("▁")).isEqualTo(2);
         assertThat(DisplayWidth.NARROW.of("e\u0301")).isEqualTo(1);
-        assertThat(DisplayWidth.NARROW.cut("苹果是", 5)).isEqualTo("苹果");
+        assertThat(DisplayWidth.NARROW.truncate("苹果是", 5)).isEqualTo("苹果");
         assertThat(DisplayWidth.ofLocale("C.UTF-8")).isEqualTo(DisplayWidth.NARROW);
     }
 }

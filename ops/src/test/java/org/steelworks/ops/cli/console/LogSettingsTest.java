@@ -79,12 +79,12 @@ class LogSettingsTest {
     }
 
     @Test
-    void shouldSayTheSentenceAndWhatItIsAbout() throws Exception {
+    void shouldWriteTheFormattedMessageAndContextFields() throws Exception {
         System.setProperty("steel.log.level", "INFO");
         System.setProperty("steel.log.format", "json");
         System.setProperty("steel.log.node", "node-1");
 
-        JsonNode line = new ObjectMapper().readTree(written(() -> context.getLogger("org.steelworks.ops.Some")
+        JsonNode line = new ObjectMapper().readTree(captureStderr(() -> context.getLogger("org.steelworks.ops.Some")
                 .warn(
                         "The run of job {} ended at step {} with {} \"{}\": worker {} is gone",
                         "pretrain-0001",
@@ -107,7 +107,7 @@ class LogSettingsTest {
     }
 
     @Test
-    void shouldLeaveTheWordToAFileOfTheUsers() {
+    void shouldDeferToAUserConfigurationFile() {
         System.setProperty("logback.configurationFile", "/no/such/file.xml");
 
         LogSettings settings = new LogSettings();
@@ -119,7 +119,7 @@ class LogSettingsTest {
 
     /** Returns the standard error output of two log events. The second has a stack trace. */
     private String logged() throws Exception {
-        return written(() -> {
+        return captureStderr(() -> {
             context.getLogger("org.steelworks.ops.Some").info("a generation 第");
             context.getLogger("org.steelworks.ops.Some").debug("not this");
             context.getLogger("org.steelworks.ops.Some")
@@ -127,7 +127,7 @@ class LogSettingsTest {
         });
     }
 
-    private String written(Runnable events) throws Exception {
+    private String captureStderr(Runnable events) throws Exception {
         PrintStream error = System.err;
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         System.setErr(new PrintStream(bytes, true, StandardCharsets.UTF_8));

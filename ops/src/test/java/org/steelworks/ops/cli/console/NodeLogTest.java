@@ -35,7 +35,7 @@ class NodeLogTest {
         console.start();
         root.addAppender(console);
 
-        NodeLog.into(node);
+        NodeLog.redirectTo(node);
         Logger logger = context.getLogger("org.steelworks.ops.Some");
         logger.info("a generation");
         logger.warn("worker w1 is killed");
@@ -49,9 +49,9 @@ class NodeLogTest {
     }
 
     @Test
-    void shouldMoveAFullFileAsideAndForgetTheOldest() throws Exception {
+    void shouldRotateAFullFileAndDropTheOldest() throws Exception {
         Path file = node.resolve("100% (mine)").resolve("node.log");
-        NodeLog.into(file, LogSettings.jsonLines(), 100, 0);
+        NodeLog.redirectTo(file, LogSettings.jsonLines(), 100, 0);
         Logger logger = context.getLogger("org.steelworks.ops.Some");
         for (int i = 0; i < 7; i++) {
             logger.warn("step {} is decided by a majority of the workers that are left", i);

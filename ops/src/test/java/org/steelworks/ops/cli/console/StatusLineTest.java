@@ -25,7 +25,7 @@ class StatusLineTest {
     }
 
     @Test
-    void shouldPrintOneLineInThirtySecondsWhereThereIsNoTerminal() {
+    void shouldPrintEveryThirtySecondsWithoutATerminal() {
         StatusLine line = line(false, false, 0);
         for (int second = 1; second <= 65; second++) {
             nowNs.set(second * SECOND);
@@ -38,12 +38,12 @@ class StatusLineTest {
     }
 
     @Test
-    void shouldWriteOverTheLineOfATerminalAndNeverFillIt() {
+    void shouldRedrawTheLineAndLeaveTheLastColumnEmpty() {
         StatusLine line = line(true, false, 10);
         nowNs.set(SECOND);
         line.show(() -> step(1));
         line.show(() -> step(2));
-        line.say("a loss");
+        line.println("a loss");
         nowNs.set(2 * SECOND);
         line.show(() -> new FittedLine().add("0123456789"));
         line.keep();
@@ -53,7 +53,7 @@ class StatusLineTest {
     }
 
     @Test
-    void shouldTakeEightyColumnsWhereTheTerminalDoesNotSay() {
+    void shouldDefaultToEightyColumns() {
         StatusLine line = line(true, false, 0);
         line.showNow(new FittedLine().add("x".repeat(200)));
 

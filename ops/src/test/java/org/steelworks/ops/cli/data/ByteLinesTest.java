@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class ByteLinesTest {
-    private static ByteLines lines(String text, int longest) {
-        return new ByteLines(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)), longest);
+    private static ByteLines lines(String text, int maxLineBytes) {
+        return new ByteLines(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)), maxLineBytes);
     }
 
     @Test
@@ -39,7 +39,7 @@ class ByteLinesTest {
     }
 
     @Test
-    void aLineBeyondTheBoundIsNamed() throws IOException {
+    void anOverlongLineIsReportedByNumber() throws IOException {
         ByteLines lines = lines("ab\nabcd\n", 3);
         lines.next();
 

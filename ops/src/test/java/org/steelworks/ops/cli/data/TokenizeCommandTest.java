@@ -16,7 +16,7 @@ class TokenizeCommandTest {
     private Path folder;
 
     @Test
-    void thereAndBack() {
+    void encodingAndDecodingRoundTrip() {
         CliRun ids = CliRun.withInput(
                 "{\"text\":\"hello\\n<|im_end|>\"}\n{\"text\":\"\"}", "tokenize", "--tokenizer", TinyModel.tokenizer());
 

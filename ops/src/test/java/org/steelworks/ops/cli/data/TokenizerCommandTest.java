@@ -53,7 +53,7 @@ class TokenizerCommandTest {
     }
 
     @Test
-    void shouldNotTouchATokenizerThatIsThere() {
+    void shouldNotOverwriteAnExistingTokenizer() {
         train("own");
         CliRun again = train("own");
 
@@ -62,7 +62,7 @@ class TokenizerCommandTest {
     }
 
     @Test
-    void shouldSayWhichSizesThereAre() {
+    void shouldReportTheMinimumVocabularySize() {
         CliRun small = CliRun.of("tokenizer", "train", "--in", folder.toString(), "--vocab-size", "9", "--out", "x");
 
         assertThat(small.exitCode()).isEqualTo(2);
@@ -70,7 +70,7 @@ class TokenizerCommandTest {
     }
 
     @Test
-    void shouldShowHowMuchATokenHoldsByWriting() throws IOException {
+    void shouldShowCharactersPerTokenByScript() throws IOException {
         train("own");
         CliRun shown = CliRun.of(
                 "tokenizer",

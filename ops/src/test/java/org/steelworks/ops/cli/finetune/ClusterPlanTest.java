@@ -30,7 +30,7 @@ class ClusterPlanTest {
     Path folder;
 
     private final ObjectNode status = new ObjectMapper().createObjectNode();
-    private final StringWriter said = new StringWriter();
+    private final StringWriter output = new StringWriter();
 
     @Test
     void shouldChooseLoraInBf16AndUseAllGpus() throws Exception {
@@ -44,7 +44,7 @@ class ClusterPlanTest {
         assertThat(run.model().spec().hasLora()).isTrue();
         assertThat(run.train().recomputeLayers()).isZero();
         assertThat(run.cluster().maxWorkers()).isGreaterThanOrEqualTo(2);
-        assertThat(said.toString()).contains("Device: 2 GPUs", "an assumed speed");
+        assertThat(output.toString()).contains("Device: 2 GPUs", "an assumed speed");
     }
 
     @Test
@@ -84,7 +84,7 @@ class ClusterPlanTest {
         node("fast", 89, 24, 0);
 
         assertThat(hardware(null).gpus()).isEmpty();
-        assertThat(said.toString()).contains("will use CPUs", "node plain");
+        assertThat(output.toString()).contains("will use CPUs", "node plain");
 
         ((ObjectNode) status.path("workers").get(0)).put("state", "drained");
         assertThat(hardware(null).gpus()).hasSize(1);
@@ -116,8 +116,8 @@ class ClusterPlanTest {
         }
     }
 
-    private Hardware hardware(TrainSpec.Device asked) {
-        return ClusterHardware.of(status, Optional.ofNullable(asked), said::write);
+    private Hardware hardware(TrainSpec.Device requestedDevice) {
+        return ClusterHardware.of(status, Optional.ofNullable(requestedDevice), output::write);
     }
 
     private RunSpec.Training plan(int tokens, FinetuneRule.Method method) throws Exception {
@@ -131,7 +131,7 @@ class ClusterPlanTest {
         Request request = new Request(model.toString(), List.of(data), Map.of(), List.of(), method, 10, List.of());
         OutputFolder out = new OutputFolder(dir.resolve("out"));
         out.begin(request);
-        CommandLine command = new CommandLine(new FinetuneCommand()).setErr(new PrintWriter(said, true));
+        CommandLine command = new CommandLine(new FinetuneCommand()).setErr(new PrintWriter(output, true));
         new Planner(command.getCommandSpec(), request, out, hardware(null), false, List.of()).plan();
         return RecipeOptions.read(command.getCommandSpec(), out.recipe(), List.of(), null)
                 .training();

@@ -75,11 +75,11 @@ class FinetuneCommandTest {
 
     @Test
     void shouldNotReplaceAUsersFiles() throws IOException {
-        Path own = Files.writeString(
+        Path userFile = Files.writeString(
                 Files.createDirectories(folder.resolve("out/split")).resolve("train.jsonl"), "mine");
 
         assertThat(finetune(20, "Say #,#").err()).contains("already exists");
-        assertThat(own).hasContent("mine");
+        assertThat(userFile).hasContent("mine");
     }
 
     @Test

@@ -36,7 +36,7 @@ class HeldOutAnswersTest {
                 HeldOutAnswers.before(model, run, ModelDevice.cpu(1), questions, Double.POSITIVE_INFINITY);
 
         assertThat(answers.scored()).isTrue();
-        assertThat(answers.exact(questions)).isEqualTo(2);
+        assertThat(answers.exactMatches(questions)).isEqualTo(2);
         assertThat(answers.answers().get(0).text()).startsWith(start);
     }
 }

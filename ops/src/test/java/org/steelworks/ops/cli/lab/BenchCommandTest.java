@@ -71,7 +71,7 @@ class BenchCommandTest {
     }
 
     @Test
-    void anUnknownRivalIsRefusedWithTheKnownOnes() {
+    void anUnknownBaselineIsRejectedWithTheKnownOnes() {
         CliRun run = bench("train", "--against", "jax");
 
         assertThat(run.exitCode()).isEqualTo(CommandFailure.USAGE);
@@ -79,7 +79,7 @@ class BenchCommandTest {
     }
 
     @Test
-    void theExchangeIsComparedWithTwoProcessesAlone() {
+    void theAllReduceBaselineRequiresTwoWorkers() {
         CliRun run = CliRun.of("bench", "allreduce", "--workers", "3", "--baseline");
 
         assertThat(run.exitCode()).isEqualTo(CommandFailure.FAILED);

@@ -69,7 +69,7 @@ class ChatCommandTest {
     }
 
     @Test
-    void theOldestTurnsAreForgottenWhereTheModelReadsNoMore() throws IOException {
+    void theOldestTurnsAreDroppedWhenTheContextIsFull() throws IOException {
         Path file = folder.resolve("said.jsonl");
 
         CliRun run = chat(("x".repeat(60) + "\n").repeat(4) + "/save " + file + "\n" + "y".repeat(400) + "\n");
@@ -81,7 +81,7 @@ class ChatCommandTest {
     }
 
     @Test
-    void anAnswerIsNeverForgottenWithoutItsQuestion() throws IOException {
+    void questionsAndAnswersAreDroppedTogether() throws IOException {
         Conversation conversation = new Conversation("s");
         for (int i = 0; i < 3; i++) {
             conversation.user("q" + i);

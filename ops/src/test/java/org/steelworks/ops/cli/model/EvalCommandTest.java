@@ -18,18 +18,18 @@ class EvalCommandTest {
     private Path folder;
 
     private Path model;
-    private Path exam;
+    private Path benchmark;
 
     @BeforeEach
     void prepare() throws IOException {
         model = TinyModel.write(folder.resolve("model"));
-        exam = folder.resolve("exam");
-        Files.createDirectories(exam.resolve("test"));
-        Files.writeString(exam.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,B\n1,水,1,2,3,4,A\n");
+        benchmark = folder.resolve("exam");
+        Files.createDirectories(benchmark.resolve("test"));
+        Files.writeString(benchmark.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,B\n1,水,1,2,3,4,A\n");
     }
 
     @Test
-    void scoresForPeopleAndMachines() throws IOException {
+    void printsScoresAsTextAndJson() throws IOException {
         CliRun text = eval("cmmlu", "--partial");
         CliRun json = eval("cmmlu", "--partial", "--json");
 
@@ -42,7 +42,7 @@ class EvalCommandTest {
     }
 
     @Test
-    void examsOfWhichSubjectsAreMissingNeedAWord() {
+    void missingSubjectsRequireThePartialOption() {
         assertThat(eval("cmmlu", "--chat").err())
                 .contains("66 of 67 subjects of cmmlu are missing")
                 .contains("--partial");
@@ -62,12 +62,12 @@ class EvalCommandTest {
         assertThat(again.exitCode()).as(again.err()).isZero();
         assertThat(again.out()).isEqualTo(first.out());
         assertThat(again.err()).contains("results: ");
-        assertThat(CliRun.of("eval", "rescore", exam).exitCode()).isEqualTo(4);
+        assertThat(CliRun.of("eval", "rescore", benchmark).exitCode()).isEqualTo(4);
     }
 
     @Test
     void shouldRescoreAnotherSplitUnderItsOwnGroup() throws IOException {
-        Files.move(exam.resolve("test"), exam.resolve("dev"));
+        Files.move(benchmark.resolve("test"), benchmark.resolve("dev"));
         CliRun first = eval("cmmlu", "--chat", "--partial", "--split", "dev");
 
         assertThat(CliRun.of("eval", "rescore", folder.resolve("out")).out())
@@ -76,7 +76,7 @@ class EvalCommandTest {
     }
 
     @Test
-    void whatIsNeededIsNamedTogether() {
+    void allMissingOptionsAreListed() {
         CliRun run = CliRun.of("eval", "--tasks", "cmmlu", "--out", folder);
 
         assertThat(run.exitCode()).isEqualTo(2);
@@ -84,7 +84,7 @@ class EvalCommandTest {
     }
 
     @Test
-    void tasksThatAreNotThereAreRefusedByName() {
+    void unknownTasksAreRejectedByName() {
         CliRun unknown = eval("cmmlu,cmlu");
         assertThat(unknown.exitCode()).isEqualTo(2);
         assertThat(unknown.err())
@@ -98,14 +98,14 @@ class EvalCommandTest {
         assertThat(eval("cmmlu", "--partial", "--few-shot", 2).err()).contains("dev");
         assertThat(eval("cmmlu", "--partial", "--tokenizer", "/nowhere").exitCode())
                 .isEqualTo(4);
-        Files.writeString(exam.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,F\n");
+        Files.writeString(benchmark.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,F\n");
         CliRun wrong = eval("cmmlu", "--partial");
         assertThat(wrong.exitCode()).isEqualTo(1);
         assertThat(wrong.err()).contains("arts.csv, line 2: the answer is 'F'");
     }
 
     @Test
-    void stylesThatDoNotGoTogetherAreRefused() {
+    void incompatibleStylesAreRejected() {
         CliRun run = eval("cmmlu", "--partial", "--style", "lm-eval");
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.out()).contains("cmmlu_arts").contains("acc_norm");
@@ -118,7 +118,7 @@ class EvalCommandTest {
     }
 
     private CliRun eval(String tasks, Object... more) {
-        Object[] arguments = {"eval", "--model", model, "--tasks", tasks, "--data", exam, "--out", folder.resolve("out")
+        Object[] arguments = {"eval", "--model", model, "--tasks", tasks, "--data", benchmark, "--out", folder.resolve("out")
         };
         Object[] all = java.util.Arrays.copyOf(arguments, arguments.length + more.length);
         System.arraycopy(more, 0, all, arguments.length, more.length);
@@ -127,8 +127,8 @@ class EvalCommandTest {
 
     @Test
     void aRewardProgramScoresOwnExamples() throws IOException {
-        Files.createDirectories(exam.resolve("examples"));
-        Files.writeString(exam.resolve("examples/rows.csv"), "question,kind\nOne?,good\nTwo?,bad\n");
+        Files.createDirectories(benchmark.resolve("examples"));
+        Files.writeString(benchmark.resolve("examples/rows.csv"), "question,kind\nOne?,good\nTwo?,bad\n");
         Path program = Files.writeString(
                 folder.resolve("reward.sh"),
                 "#!/bin/sh\nwhile read -r line; do case $line in *'\"good\"'*) echo 3;; *) echo -1;; esac; done\n");

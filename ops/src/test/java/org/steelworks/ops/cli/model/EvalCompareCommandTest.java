@@ -29,7 +29,7 @@ class EvalCompareCommandTest {
     }
 
     @Test
-    void shouldCountForPeopleAndMachines() throws IOException {
+    void shouldPrintCountsAsTextAndJson() throws IOException {
         CliRun text = CliRun.of("eval", "compare", first, second);
         CliRun json = CliRun.of("eval", "compare", "--json", first, second);
 
@@ -37,16 +37,16 @@ class EvalCompareCommandTest {
         assertThat(text.out())
                 .containsPattern("exam_arts +0\\.5000 +0\\.2500 +4 +1 +1 +0 +2 +1\\.0000")
                 .contains("in another way: num_fewshot 0 / 5");
-        JsonNode exam = new ObjectMapper().readTree(json.out()).path("tasks").path("exam");
-        assertThat(exam.path("questions").asInt()).isEqualTo(6);
-        assertThat(exam.path("only_first_right").asInt()).isEqualTo(1);
-        assertThat(exam.path("only_second_right").asInt()).isEqualTo(1);
-        assertThat(exam.path("asked_alike").asBoolean(true)).isFalse();
-        assertThat(exam.path("differences").path(0).path("second").asText()).isEqualTo("5");
+        JsonNode task = new ObjectMapper().readTree(json.out()).path("tasks").path("exam");
+        assertThat(task.path("questions").asInt()).isEqualTo(6);
+        assertThat(task.path("only_first_right").asInt()).isEqualTo(1);
+        assertThat(task.path("only_second_right").asInt()).isEqualTo(1);
+        assertThat(task.path("asked_alike").asBoolean(true)).isFalse();
+        assertThat(task.path("differences").path(0).path("second").asText()).isEqualTo("5");
     }
 
     @Test
-    void shouldWriteAPageThatLoadsNothingAndEscapesWhatWasAsked() throws IOException {
+    void shouldWriteASelfContainedPageWithEscapedQuestions() throws IOException {
         Path file = folder.resolve("page.html");
 
         CliRun run = CliRun.of("eval", "compare", first, second, "--html", file);

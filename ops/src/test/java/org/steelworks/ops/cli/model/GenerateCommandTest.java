@@ -119,7 +119,7 @@ class GenerateCommandTest {
     }
 
     @Test
-    void textGoesToStandardOutputAsItIsWritten() throws IOException {
+    void textIsStreamedToStandardOutput() throws IOException {
         CliRun text = CliRun.of(
                 "generate",
                 "--model",
@@ -167,7 +167,7 @@ class GenerateCommandTest {
     }
 
     @Test
-    void drawsDependOnTheSeedAlone() {
+    void samplingDependsOnlyOnTheSeed() {
         Object[] first = {
             "generate",
             "--model",
@@ -190,12 +190,12 @@ class GenerateCommandTest {
     }
 
     @Test
-    void stopsBehindAGivenToken() throws IOException {
+    void stopsAfterAGivenToken() throws IOException {
         Path ids = write("ids.json", "[1,2,3]");
-        JsonNode free =
+        JsonNode withoutStop =
                 JSON.readTree(CliRun.of("generate", "--model", model, "--ids", ids, "--greedy", "--max-new-tokens", 9)
                         .out());
-        int third = free.path("ids").get(2).asInt();
+        int third = withoutStop.path("ids").get(2).asInt();
         JsonNode stopped = JSON.readTree(CliRun.of(
                         "generate",
                         "--model",
@@ -229,7 +229,7 @@ class GenerateCommandTest {
         CliRun negative = CliRun.of("generate", "--model", model, "--prompt", "a", "--temperature", -1);
         assertThat(negative.exitCode()).isEqualTo(2);
         assertThat(negative.err()).contains("temperature -1.0");
-        CliRun foreign = CliRun.of(
+        CliRun wrongTokenizer = CliRun.of(
                 "generate",
                 "--model",
                 model,
@@ -237,8 +237,8 @@ class GenerateCommandTest {
                 "a",
                 "--tokenizer",
                 TinyModel.home().resolve("data-actors/src/main/resources/quickstart/tokenizer"));
-        assertThat(foreign.exitCode()).isEqualTo(1);
-        assertThat(foreign.err()).contains("vocab_size 512").contains("--tokenizer");
+        assertThat(wrongTokenizer.exitCode()).isEqualTo(1);
+        assertThat(wrongTokenizer.err()).contains("vocab_size 512").contains("--tokenizer");
         CliRun longPrompt = CliRun.of("generate", "--model", model, "--prompt", "x".repeat(300));
         assertThat(longPrompt.exitCode()).isEqualTo(2);
         assertThat(longPrompt.err()).contains("300 tokens").contains("max_position_embeddings is 256");

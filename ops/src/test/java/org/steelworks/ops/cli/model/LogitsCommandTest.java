@@ -32,7 +32,7 @@ class LogitsCommandTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_raw_gqa2"})
-    void logitsLossAndGradientsOfTheOriginal(String variant) throws IOException {
+    void logitsLossAndGradientsMatchSteelLlm(String variant) throws IOException {
         JsonNode tolerances = new ObjectMapper()
                 .readTree(TinyModel.golden(variant + "/manifest.json").toFile())
                 .path("tolerances");
@@ -77,7 +77,7 @@ class LogitsCommandTest {
     }
 
     @Test
-    void devicesThatAreNotThereAreRefusedWithTheWayOut() throws IOException {
+    void unavailableDevicesAreRejectedWithARemedy() throws IOException {
         Path in = file(DType.I32, Shape.of(1, 3), 4, 5, 6);
         Path out = folder.resolve("out.safetensors");
 
@@ -120,10 +120,10 @@ class LogitsCommandTest {
     }
 
     @Test
-    void theUpdateOfPairsIsTheOriginals() throws IOException {
+    void dpoMatchesTheGoldenValues() throws IOException {
         Path in = TinyModel.golden("tuning/dpo.safetensors");
         Path out = folder.resolve("out.safetensors");
-        List<Object> words = List.of(
+        List<Object> arguments = List.of(
                 "logits",
                 "--objective",
                 "dpo",
@@ -135,7 +135,7 @@ class LogitsCommandTest {
                 out,
                 "--reference",
                 TinyModel.golden("raw_raw"));
-        CliRun run = CliRun.of(with(words, "--grads"));
+        CliRun run = CliRun.of(with(arguments, "--grads"));
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         JsonNode expected = expected("dpo.json");
@@ -143,7 +143,7 @@ class LogitsCommandTest {
         assertThat(difference(floats(out, "logps"), floats(in, "policy_logps"))).isLessThan(2e-4);
         checkNorms(out, expected.path("grad").path("per_param_l2"));
 
-        CliRun.of(with(words, "--set", "dpo.beta=0.5"));
+        CliRun.of(with(arguments, "--set", "dpo.beta=0.5"));
         assertThat(floats(out, "loss").get(0))
                 .isCloseTo(
                         expected.path("loss_for_other_settings")
@@ -153,16 +153,16 @@ class LogitsCommandTest {
         assertThat(names(out)).containsExactlyInAnyOrder("loss", "logps");
     }
 
-    private static Object[] with(List<Object> words, Object... more) {
-        return Stream.concat(words.stream(), Stream.of(more)).toArray();
+    private static Object[] with(List<Object> arguments, Object... more) {
+        return Stream.concat(arguments.stream(), Stream.of(more)).toArray();
     }
 
     @Test
-    void theUpdateOfAnswersIsTheOriginals() throws IOException {
+    void grpoMatchesTheGoldenValues() throws IOException {
         JsonNode expected = expected("grpo.json").path("model");
         List<HostTensor> tensors = new ArrayList<>();
         for (String name : List.of("input_ids", "response_mask", "advantages", "old_logp")) {
-            HostTensor tensor = TensorFile.numbers(TinyModel.golden("tuning/grpo.safetensors"), "model." + name);
+            HostTensor tensor = TensorFile.readNumeric(TinyModel.golden("tuning/grpo.safetensors"), "model." + name);
             tensors.add(new HostTensor(name, tensor.dtype(), tensor.shape(), tensor.bytes()));
         }
         ByteBuffer prompt = ByteBuffer.allocate(Long.BYTES).order(java.nio.ByteOrder.LITTLE_ENDIAN);
@@ -208,8 +208,8 @@ class LogitsCommandTest {
 
     private String refused(Path in, String... more) {
         Path out = folder.resolve("refused.safetensors");
-        List<Object> words = List.of("logits", "--model", TinyModel.golden("raw_raw"), "--in", in, "--out", out);
-        CliRun run = CliRun.of(with(words, (Object[]) more));
+        List<Object> arguments = List.of("logits", "--model", TinyModel.golden("raw_raw"), "--in", in, "--out", out);
+        CliRun run = CliRun.of(with(arguments, (Object[]) more));
         assertThat(run.exitCode()).isNotZero();
         assertThat(out).doesNotExist();
         return run.err();

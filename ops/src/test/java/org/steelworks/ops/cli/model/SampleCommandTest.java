@@ -50,7 +50,7 @@ class SampleCommandTest {
     }
 
     @Test
-    void shouldKeepRightAnswersAndGoOnWhereItWasStopped() throws IOException {
+    void shouldKeepCorrectAnswersAndResume() throws IOException {
         TinyModel.write(folder.resolve("model"));
         Files.write(
                 folder.resolve("prompts.jsonl"),
@@ -62,8 +62,8 @@ class SampleCommandTest {
         Path answers = folder.resolve("out/answers.jsonl");
         Path right = folder.resolve("out/right.jsonl");
 
-        CliRun whole = sample(6);
-        assertThat(whole.exitCode()).as(whole.err()).isZero();
+        CliRun firstRun = sample(6);
+        assertThat(firstRun.exitCode()).as(firstRun.err()).isZero();
         List<String> lines = Files.readAllLines(answers);
         assertThat(lines).hasSize(2);
         assertThat(right)

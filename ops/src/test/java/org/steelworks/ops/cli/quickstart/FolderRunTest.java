@@ -13,7 +13,7 @@ import org.steelworks.ops.cli.console.FittedLine;
 class FolderRunTest {
     private static final QuickstartConsole CONSOLE = new QuickstartConsole() {
         @Override
-        public void say(String line) {}
+        public void println(String line) {}
 
         @Override
         public void progress(String stage, double share, FittedLine detail) {}

@@ -14,14 +14,14 @@ class KillPlanTest {
     }
 
     @Test
-    void shouldKillOnlyWhatEarlierLivesLeft() {
+    void shouldCountKillsFromBeforeAResume() {
         assertThat(KillPlan.of(250, 400, 2, 1, 1).kills()).isEmpty();
         assertThat(KillPlan.of(250, 400, 2, 1, 3).kills()).containsExactly(new Kill(300, 0), new Kill(350, 1));
         assertThat(KillPlan.of(250, 400, 2, 3, 1).kills()).isEmpty();
     }
 
     @Test
-    void shouldGiveUpKillsThatNoStepIsLeftFor() {
+    void shouldDropKillsIfTooFewStepsRemain() {
         assertThat(KillPlan.of(397, 400, 2, 0, 10).kills()).hasSize(2).allMatch(kill -> kill.step() < 400);
         assertThat(KillPlan.of(400, 400, 2, 0, 10).kills()).isEmpty();
     }

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 class NextStepsTest {
     private static final Path HOME = Path.of("/src/steelworks");
 
-    private static List<String> lines(Path present, Path dir) {
-        return new NextSteps(HOME, present, dir, 3).lines("请问歌手属于哪一类？", 3407, "");
+    private static List<String> lines(Path workingDir, Path dir) {
+        return new NextSteps(HOME, workingDir, dir, 3).lines("请问歌手属于哪一类？", 3407, "");
     }
 
     @Test
@@ -37,7 +37,7 @@ class NextStepsTest {
     }
 
     @Test
-    void shouldQuoteWhatTheShellWouldTakeApart() {
+    void shouldQuotePathsForTheShell() {
         assertThat(lines(HOME, HOME.resolve("my 'first' run")))
                 .contains("  ./steel checkpoint verify 'my '\\''first'\\'' run/run'");
     }

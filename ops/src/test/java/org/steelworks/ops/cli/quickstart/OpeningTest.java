@@ -23,7 +23,7 @@ class OpeningTest {
                 "1984 | ''",
                 "Ω = 3 | Ω"
             })
-    void shouldTakeTheFirstWordsThatSaySomething(String text, String opening) {
+    void shouldTakeTheFirstMeaningfulWords(String text, String opening) {
         assertThat(Opening.of(text)).isEqualTo(opening);
     }
 

@@ -28,10 +28,10 @@ class OwnTextRunSystemTest {
     @TempDir
     private Path folder;
 
-    private record Recorder(List<String> said) implements QuickstartConsole {
+    private record Recorder(List<String> output) implements QuickstartConsole {
         @Override
-        public void say(String line) {
-            said.add(line);
+        public void println(String line) {
+            output.add(line);
         }
 
         @Override
@@ -39,11 +39,11 @@ class OwnTextRunSystemTest {
     }
 
     private List<String> run(Path in, String dir, boolean resume) throws Exception {
-        List<String> said = new ArrayList<>();
+        List<String> output = new ArrayList<>();
         OwnTextSpec spec = new OwnTextSpec(
-                List.of(in), TextFiles.USUAL, folder.resolve(dir), Duration.ofMinutes(10), 2, resume, 0, null);
-        new OwnTextRun(spec, new Recorder(said)).run();
-        return said;
+                List.of(in), TextFiles.DEFAULT, folder.resolve(dir), Duration.ofMinutes(10), 2, resume, 0, null);
+        new OwnTextRun(spec, new Recorder(output)).run();
+        return output;
     }
 
     private Path texts() throws IOException {
@@ -79,9 +79,9 @@ class OwnTextRunSystemTest {
 
     @Test
     void shouldMakeAModelOfAFolderAndLeaveARecipeThatRuns() throws Exception {
-        List<String> said = run(texts(), "mine", false);
+        List<String> output = run(texts(), "mine", false);
 
-        assertThat(said)
+        assertThat(output)
                 .anyMatch(line -> line.startsWith("  Tokenizer: "))
                 .anyMatch(line -> line.startsWith("  Model: "))
                 .anyMatch(line -> line.startsWith("  Steps: ") && line.contains("ends early"))
@@ -90,9 +90,9 @@ class OwnTextRunSystemTest {
                 .anyMatch(
                         line -> line.contains(" finetune ") && line.contains(" --data " + folder.resolve("mine/clean")))
                 .anyMatch(line -> line.startsWith("Loss on held-out text"));
-        Path mine = folder.resolve("mine");
+        Path runDir = folder.resolve("mine");
         JsonNode summary =
-                new ObjectMapper().readTree(mine.resolve("summary.json").toFile());
+                new ObjectMapper().readTree(runDir.resolve("summary.json").toFile());
         assertThat(summary.path("documents_kept").asInt()).isGreaterThan(100);
         assertThat(summary.path("last_loss").asDouble())
                 .isLessThan(summary.path("first_loss").asDouble() / 2);
@@ -100,13 +100,13 @@ class OwnTextRunSystemTest {
                 .isPositive()
                 .isLessThan(summary.at("/held_out/loss_before").asDouble());
         assertThat(summary.path("samples")).hasSize(3).doesNotHaveDuplicates();
-        assertThat(mine.resolve("model/tokenizer.json")).exists();
-        assertThat(mine.resolve("recipe.yaml")).content().contains("path: shards", "tokenizer: tokenizer");
+        assertThat(runDir.resolve("model/tokenizer.json")).exists();
+        assertThat(runDir.resolve("recipe.yaml")).content().contains("path: shards", "tokenizer: tokenizer");
 
         List<String> again = run(folder.resolve("texts"), "mine", true);
         assertThat(again).as("all is there").anyMatch(line -> line.startsWith("Loss "));
         assertThat(new ObjectMapper()
-                        .readTree(mine.resolve("summary.json").toFile())
+                        .readTree(runDir.resolve("summary.json").toFile())
                         .path("weights_sha256"))
                 .isEqualTo(summary.path("weights_sha256"));
     }
@@ -127,29 +127,29 @@ class OwnTextRunSystemTest {
             lines.add(sentence + ".");
         }
         Path in = Files.write(folder.resolve("ledger.txt"), lines);
-        Path mine = folder.resolve("timed");
-        OwnTextSpec spec = new OwnTextSpec(List.of(in), TextFiles.USUAL, mine, Duration.ofMinutes(1), 1, true, 0, 5L);
+        Path runDir = folder.resolve("timed");
+        OwnTextSpec spec = new OwnTextSpec(List.of(in), TextFiles.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
         assertThatThrownBy(() -> new OwnTextRun(spec, new EndsAfterThePlan()).run())
                 .isInstanceOf(CancellationException.class);
-        OwnTextRecipe.revise(mine, 150, 150);
+        OwnTextRecipe.revise(runDir, 150, 150);
 
         long startNs = System.nanoTime();
-        List<String> said = new ArrayList<>();
-        new OwnTextRun(spec, new Recorder(said)).run();
+        List<String> output = new ArrayList<>();
+        new OwnTextRun(spec, new Recorder(output)).run();
 
-        assertThat((System.nanoTime() - startNs) / 60e9).as("%s", said).isBetween(0.85, 1.0);
-        assertThat(said).anyMatch(line -> line.contains("steps fit the time"));
+        assertThat((System.nanoTime() - startNs) / 60e9).as("%s", output).isBetween(0.85, 1.0);
+        assertThat(output).anyMatch(line -> line.contains("steps fit the time"));
         Path again = folder.resolve("again");
-        CliRun train = CliRun.of("train", mine.resolve("recipe.yaml"), "--dir", again, "--workers", "1");
+        CliRun train = CliRun.of("train", runDir.resolve("recipe.yaml"), "--dir", again, "--workers", "1");
         assertThat(train.exitCode()).as(train.err()).isZero();
         assertThat(CliRun.of("checkpoint", "hash", again).out())
                 .contains("sha256")
-                .isEqualTo(CliRun.of("checkpoint", "hash", mine.resolve("run")).out());
+                .isEqualTo(CliRun.of("checkpoint", "hash", runDir.resolve("run")).out());
     }
 
     private static final class EndsAfterThePlan implements QuickstartConsole {
         @Override
-        public void say(String line) {
+        public void println(String line) {
             if (line.startsWith("Choose: done")) {
                 throw new CancellationException();
             }
@@ -160,7 +160,7 @@ class OwnTextRunSystemTest {
     }
 
     @Test
-    void shouldSayWhatTookAllOfAText() throws Exception {
+    void shouldNameTheFilterThatDroppedAllText() throws Exception {
         Path in = Files.createDirectories(folder.resolve("tables"));
         Files.writeString(in.resolve("numbers.txt"), "=== *** === *** === *** ### ### $$$ $$$ %%% %%%\n".repeat(20));
 

@@ -26,12 +26,12 @@ class QuickstartSystemTest {
     @TempDir
     Path folder;
 
-    /** Records the output, and interrupts the quickstart like Ctrl-C after a line that contains {@code end}. */
-    private record Recorder(List<String> said, String end) implements QuickstartConsole {
+    /** Records the output, and interrupts the quickstart like Ctrl-C after a line that contains {@code stopMarker}. */
+    private record Recorder(List<String> output, String stopMarker) implements QuickstartConsole {
         @Override
-        public void say(String line) {
-            said.add(line);
-            if (line.contains(end)) {
+        public void println(String line) {
+            output.add(line);
+            if (line.contains(stopMarker)) {
                 throw new Ended();
             }
         }
@@ -44,12 +44,12 @@ class QuickstartSystemTest {
         private static final long serialVersionUID = 1L;
     }
 
-    private List<String> run(String dir, int workers, boolean resume, String end) throws Exception {
-        List<String> said = new ArrayList<>();
+    private List<String> run(String dir, int workers, boolean resume, String stopMarker) throws Exception {
+        List<String> output = new ArrayList<>();
         QuickstartSpec spec =
                 new QuickstartSpec(folder.resolve(dir), workers, 1, resume, 0, resume ? null : Long.valueOf(7), STEPS);
-        new QuickstartRun(spec, new Recorder(said, end)).run();
-        return said;
+        new QuickstartRun(spec, new Recorder(output, stopMarker)).run();
+        return output;
     }
 
     @Test
@@ -66,20 +66,20 @@ class QuickstartSystemTest {
     }
 
     @Test
-    void shouldGoOnInAMovedFolderWithOtherWorkersWithoutKillingAgain() throws Exception {
+    void shouldResumeInAMovedFolderWithOtherWorkersWithoutKillingAgain() throws Exception {
         assertThatThrownBy(() -> run("q", 2, false, "recovered in")).isInstanceOf(Ended.class);
         Files.move(folder.resolve("q"), folder.resolve("moved"));
 
-        List<String> said = run("moved", 3, true, "no such line");
+        List<String> output = run("moved", 3, true, "no such line");
 
-        assertThat(said).noneMatch(line -> line.contains("killed worker"));
-        assertThat(said).anyMatch(line -> line.contains("kills so far: 1"));
+        assertThat(output).noneMatch(line -> line.contains("killed worker"));
+        assertThat(output).anyMatch(line -> line.contains("kills so far: 1"));
         JsonNode summary =
                 new ObjectMapper().readTree(folder.resolve("moved/summary.json").toFile());
         assertThat(summary.path("kills").asInt()).isEqualTo(1);
         assertThat(summary.path("recovery_seconds")).hasSize(1);
         assertThat(summary.path("seed").asLong()).isEqualTo(7);
-        assertThat(said)
+        assertThat(output)
                 .anyMatch(line -> line.contains("facts from the training text"))
                 .anyMatch(line -> line.contains("--kills 0 --seed 7"));
         assertThat(summary.path("workers").asInt()).isEqualTo(3);

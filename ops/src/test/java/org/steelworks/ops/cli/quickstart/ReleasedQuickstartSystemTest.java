@@ -18,25 +18,25 @@ import org.steelworks.ops.cli.console.FittedLine;
 @Timeout(300)
 class ReleasedQuickstartSystemTest {
     private static final int STEPS = 280;
-    private static final int MORE = 3;
+    private static final int EXTRA_STEPS = 3;
 
     private static final class Ended extends RuntimeException {
         private static final long serialVersionUID = 1L;
     }
 
     @Test
-    void shouldGoOnByTheRecipeInItsFolder(@TempDir Path folder) throws Exception {
+    void shouldResumeWithTheRecipeInItsFolder(@TempDir Path folder) throws Exception {
         unpack(folder);
         Path ledger = folder.resolve("run/ledger.jsonl");
         List<String> earlier = Files.readAllLines(ledger);
 
         QuickstartConsole console = new QuickstartConsole() {
             @Override
-            public void say(String line) {}
+            public void println(String line) {}
 
             @Override
             public void progress(String stage, double share, FittedLine detail) {
-                if (stage.equals(Stage.TRAIN.title()) && share * STEPS > earlier.size() + MORE - 0.5) {
+                if (stage.equals(Stage.TRAIN.title()) && share * STEPS > earlier.size() + EXTRA_STEPS - 0.5) {
                     throw new Ended();
                 }
             }
@@ -45,7 +45,7 @@ class ReleasedQuickstartSystemTest {
                 .isInstanceOf(Ended.class);
 
         List<String> now = Files.readAllLines(ledger);
-        assertThat(now).hasSizeGreaterThanOrEqualTo(earlier.size() + MORE).startsWith(earlier.toArray(String[]::new));
+        assertThat(now).hasSizeGreaterThanOrEqualTo(earlier.size() + EXTRA_STEPS).startsWith(earlier.toArray(String[]::new));
     }
 
     private static void unpack(Path folder) throws IOException {

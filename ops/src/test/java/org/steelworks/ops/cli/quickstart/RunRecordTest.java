@@ -13,7 +13,7 @@ class RunRecordTest {
     Path run;
 
     @Test
-    void shouldCountDeliberateKillsAloneAndLeaveATornLineOut() throws IOException {
+    void shouldCountOnlyDeliberateKillsAndIgnoreAPartialLine() throws IOException {
         Files.writeString(
                 run.resolve("metrics.jsonl"), "{\"step\":1,\"loss\":8.5}\n{\"step\":2,\"loss\":7.5}\n{\"step\":3,\"lo");
         Files.writeString(

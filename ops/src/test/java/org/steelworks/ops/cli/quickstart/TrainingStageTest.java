@@ -12,15 +12,15 @@ import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.quickstart.KillPlan.Kill;
 
 class TrainingStageTest {
-    private final List<String> said = new ArrayList<>();
+    private final List<String> output = new ArrayList<>();
     private final List<String> progress = new ArrayList<>();
     private final List<Integer> killed = new ArrayList<>();
 
     private TrainingStage stage(Kill... kills) {
         QuickstartConsole console = new QuickstartConsole() {
             @Override
-            public void say(String line) {
-                said.add(line);
+            public void println(String line) {
+                output.add(line);
             }
 
             @Override
@@ -54,14 +54,14 @@ class TrainingStageTest {
         assertThat(killed).containsExactly(1);
         stage.step(step(6));
         assertThat(killed).hasSize(1);
-        assertThat(said)
+        assertThat(output)
                 .containsExactly(
                         "  worker node-1/w1 has restarted and rejoins the run",
                         "  step 5: killed worker w1 (kill -9), as you asked");
     }
 
     @Test
-    void shouldShowTheLossesOfAnEarlierLifeButRepeatNothingOfIt() throws Exception {
+    void shouldPlotEarlierLossesAfterAResumeWithoutRepeatingOutput() throws Exception {
         TrainingStage stage = stage();
         for (int i = 1; i <= 4; i++) {
             stage.earlier(step(i));
@@ -70,7 +70,7 @@ class TrainingStageTest {
         stage.event(event("joined", "node-1/w0"));
         stage.step(step(5));
 
-        assertThat(said).isEmpty();
+        assertThat(output).isEmpty();
         assertThat(progress).containsExactly("step 5/10  loss 5.00  █▆▅▃▁  2,048 tok/s  left 0:05");
     }
 }

@@ -76,11 +76,11 @@ class RecipeWarningsTest {
         "8, 1, 16, smaller train.micro_batch",
         "2, 1, 16, add workers"
     })
-    void shouldWarnWhereMostCoresStayIdle(int workers, int threads, int cores, String hint) {
-        String said = warnings(new Cpus(workers, threads, cores), NO_WARMUP);
+    void shouldWarnIfMostCoresStayIdle(int workers, int threads, int cores, String hint) {
+        String output = warnings(new Cpus(workers, threads, cores), NO_WARMUP);
 
-        assertThat(said.contains("cluster.threads_per_worker")).as(said).isEqualTo(!hint.isEmpty());
-        assertThat(said).contains(hint);
+        assertThat(output.contains("cluster.threads_per_worker")).as(output).isEqualTo(!hint.isEmpty());
+        assertThat(output).contains(hint);
         assertThat(warnings(new Cpus(workers, threads, cores), NO_WARMUP, "train.device=cuda"))
                 .isEmpty();
     }
@@ -99,7 +99,7 @@ class RecipeWarningsTest {
     }
 
     @Test
-    void shouldWarnOnceTheRowsAreMadeWherePackingShortensTheRun() throws IOException {
+    void shouldWarnAfterEncodingIfPackingShortensTheRun() throws IOException {
         RunSpec.Training spec =
                 read("data.packing=apart", "train.schedule.warmup_steps=10").training();
         Path run = Files.createDirectories(folder.resolve("run"));
@@ -136,13 +136,13 @@ class RecipeWarningsTest {
         assertThat(plan.err()).contains("train.schedule.warmup_steps", "train.optimizer.lr: the learning rate 1.0e-01");
     }
 
-    private Recipe read(String... sets) {
-        return OnePromptTest.read(recipe, List.of(sets));
+    private Recipe read(String... overrides) {
+        return OnePromptTest.read(recipe, List.of(overrides));
     }
 
-    private String warnings(Cpus cpus, String... sets) {
+    private String warnings(Cpus cpus, String... overrides) {
         StringWriter err = new StringWriter();
-        RecipeWarnings.print(read(sets), cpus, new PrintWriter(err));
+        RecipeWarnings.print(read(overrides), cpus, new PrintWriter(err));
         return err.toString();
     }
 }

@@ -75,8 +75,8 @@ class EvalJobActorTest {
         return launch(model, "", resume, fence);
     }
 
-    private ActorRef<RunCommand> launch(String model, String more, boolean resume, long fence) {
-        return launch("model: " + model + ", tasks: [cmmlu], data: exam, partial: true" + more, fence, resume);
+    private ActorRef<RunCommand> launch(String model, String extraKeys, boolean resume, long fence) {
+        return launch("model: " + model + ", tasks: [cmmlu], data: exam, partial: true" + extraKeys, fence, resume);
     }
 
     private ActorRef<RunCommand> launch(String keys, long fence, boolean resume) {
@@ -123,10 +123,10 @@ class EvalJobActorTest {
     }
 
     @Test
-    void shouldWriteTheSamplesOfOneProcessWhateverIsKilledOnTheWay() throws IOException {
+    void shouldMatchASingleProcessDespiteKills() throws IOException {
         EvalRun.run(
                 EvalSpec.of(temp.resolve("model"), List.of(EvalTask.CMMLU), temp.resolve("exam"), temp.resolve("alone"))
-                        .withAsking(new PromptOptions(false, false, true)),
+                        .withPromptOptions(new PromptOptions(false, false, true)),
                 (task, done, total) -> {});
         kit.spawn(EvalHost.create(1, temp.resolve("node-1")), DispatcherSelector.blocking());
         kit.spawn(EvalHost.create(1, temp.resolve("node-2")), DispatcherSelector.blocking());
@@ -150,7 +150,7 @@ class EvalJobActorTest {
     }
 
     @Test
-    void shouldScoreTheCheckpointsOfARunAsTheyAppearAlsoThoseThatItLetsGoMeanwhile() throws Exception {
+    void shouldScoreCheckpointsAsTheyAppearEvenIfTheRunDeletesThem() throws Exception {
         Path run = temp.resolve("run");
         TinyModel.writeRun(run, 1);
         Files.writeString(run.resolve("recipe.resolved.yaml"), "kind: pretrain\n");
@@ -162,7 +162,7 @@ class EvalJobActorTest {
         }
         EvalRun.run(
                 EvalSpec.of(run, List.of(EvalTask.CMMLU), temp.resolve("exam"), temp.resolve("alone"))
-                        .withAsking(new PromptOptions(false, false, true))
+                        .withPromptOptions(new PromptOptions(false, false, true))
                         .withLimit(12),
                 (task, done, total) -> {});
         kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
@@ -197,7 +197,7 @@ class EvalJobActorTest {
     }
 
     @Test
-    void shouldSayWhyNoNodeCanLoadTheModel() {
+    void shouldReportWhyNoNodeCanLoadTheModel() {
         kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
 
         launch("elsewhere", false, 1);
@@ -223,7 +223,7 @@ class EvalJobActorTest {
         List<EvalTask> tasks = List.of(EvalTask.PIQA, EvalTask.BITS_PER_BYTE, EvalTask.EXAMPLES);
         EvalRun.run(
                 EvalSpec.of(temp.resolve("model"), tasks, temp.resolve("own"), temp.resolve("alone"))
-                        .withAsking(new PromptOptions(
+                        .withPromptOptions(new PromptOptions(
                                 false,
                                 false,
                                 false,

@@ -39,7 +39,7 @@ class ReferenceJobActorTest {
     }
 
     @Test
-    void shouldGiveTheRowsOfAPassInOneProcess() throws Exception {
+    void shouldProduceTheSameRowsAsAnInProcessPass() throws Exception {
         TinyModel.write(temp.resolve("model"));
         TinyModel.writeRun(temp.resolve("other"), 1);
         Files.write(
@@ -48,7 +48,7 @@ class ReferenceJobActorTest {
                         .mapToObj(i -> "{\"prompt\": \"%d\", \"chosen\": \"yes\", \"rejected\": \"no\"}".formatted(i))
                         .toList());
         Path run = Files.createDirectory(temp.resolve("run"));
-        Path alone = Files.createDirectory(temp.resolve("alone"));
+        Path inProcessRun = Files.createDirectory(temp.resolve("alone"));
         RunSpec.Training gpu = recipe("cuda").training();
         ReferencePass.Pairs pairs = assertThrows(ReferencePass.ScoresMissing.class, () -> TuningRun.prepared(gpu, run))
                 .pairs();
@@ -69,15 +69,15 @@ class ReferenceJobActorTest {
             CompletableFuture<ReferencePass.Scored> scored = new CompletableFuture<>();
             kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
             kit.spawn(ReferenceJob.launch(request, pairs, news -> {}, Clock.systemUTC(), scored));
-            TuningRun.prepared(recipe("cpu").training(), alone);
+            TuningRun.prepared(recipe("cpu").training(), inProcessRun);
             TuningRun.prepared(gpu, run, RowsProgress.NONE, scored.get());
         } finally {
             kit.shutdownTestKit();
         }
 
-        assertThat(Disk.list(alone.resolve("examples/train-1"), file -> file.toString()
+        assertThat(Disk.list(inProcessRun.resolve("examples/train-1"), file -> file.toString()
                         .endsWith(".bin")))
                 .isNotEmpty()
-                .allSatisfy(shard -> assertThat(shard).hasSameBinaryContentAs(run.resolve(alone.relativize(shard))));
+                .allSatisfy(shard -> assertThat(shard).hasSameBinaryContentAs(run.resolve(inProcessRun.relativize(shard))));
     }
 }

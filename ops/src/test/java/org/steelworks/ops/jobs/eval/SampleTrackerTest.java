@@ -18,13 +18,13 @@ class SampleTrackerTest {
 
     @Test
     void slicesHoldBatchesAndSkipEveryAnsweredSample() {
-        SampleTracker book =
+        SampleTracker tracker =
                 new SampleTracker(Map.of("sums", 100L), Map.of("sums", 16), 2, (task, sample) -> sample == 36);
 
-        assertThat(book.done()).isEqualTo(1);
-        assertThat(book.deal("a")).contains(new SampleTracker.Slice("sums", 0, 32));
-        assertThat(book.deal("b")).contains(new SampleTracker.Slice("sums", 32, 36));
-        assertThat(book.deal("c")).contains(new SampleTracker.Slice("sums", 37, 64));
+        assertThat(tracker.done()).isEqualTo(1);
+        assertThat(tracker.assign("a")).contains(new SampleTracker.Slice("sums", 0, 32));
+        assertThat(tracker.assign("b")).contains(new SampleTracker.Slice("sums", 32, 36));
+        assertThat(tracker.assign("c")).contains(new SampleTracker.Slice("sums", 37, 64));
     }
 
     @Test
@@ -33,46 +33,46 @@ class SampleTrackerTest {
 
         assertThat(stored.difference(new EvalAbout("a", Map.of(), Map.of("sums", 9L), Map.of("sums", 16))))
                 .isEmpty();
-        assertThat(new SampleTracker(stored.samples(), stored.batches(), 1, (task, sample) -> sample < 2).deal("a"))
+        assertThat(new SampleTracker(stored.samples(), stored.batches(), 1, (task, sample) -> sample < 2).assign("a"))
                 .contains(new SampleTracker.Slice("sums", 2, 4));
     }
 
     @Test
-    void shouldShareOutSlicesInOrderAndCountAnswersOnce() {
-        SampleTracker book = new SampleTracker(samples(), Map.of(), 2, (task, sample) -> false);
+    void shouldAssignSlicesInOrderAndCountAnswersOnce() {
+        SampleTracker tracker = new SampleTracker(samples(), Map.of(), 2, (task, sample) -> false);
 
-        assertThat(book.deal("a")).contains(new Slice("arts", 0, 4));
-        assertThat(book.deal("b")).contains(new Slice("arts", 4, 6));
-        assertThat(book.deal("a")).as("it has one").isEmpty();
-        assertThat(book.answered("a", 0)).contains("arts");
-        assertThat(book.answered("a", 0)).as("told twice").isEmpty();
-        assertThat(book.answered("a", 3)).as("one before it was lost").isEmpty();
-        assertThat(book.owed("a")).contains(new Slice("arts", 1, 4));
-        assertThat(book.answered("b", 4)).contains("arts");
-        assertThat(book.answered("b", 5)).contains("arts");
-        assertThat(book.deal("b")).contains(new Slice("law", 0, 1));
-        assertThat(book.done()).isEqualTo(3);
-        assertThat(book.total()).isEqualTo(7);
+        assertThat(tracker.assign("a")).contains(new Slice("arts", 0, 4));
+        assertThat(tracker.assign("b")).contains(new Slice("arts", 4, 6));
+        assertThat(tracker.assign("a")).as("it has one").isEmpty();
+        assertThat(tracker.answered("a", 0)).contains("arts");
+        assertThat(tracker.answered("a", 0)).as("told twice").isEmpty();
+        assertThat(tracker.answered("a", 3)).as("one before it was lost").isEmpty();
+        assertThat(tracker.outstanding("a")).contains(new Slice("arts", 1, 4));
+        assertThat(tracker.answered("b", 4)).contains("arts");
+        assertThat(tracker.answered("b", 5)).contains("arts");
+        assertThat(tracker.assign("b")).contains(new Slice("law", 0, 1));
+        assertThat(tracker.done()).isEqualTo(3);
+        assertThat(tracker.total()).isEqualTo(7);
     }
 
     @Test
-    void shouldGiveWhatALostProcessOwedToTheNext() {
-        SampleTracker book = new SampleTracker(samples(), Map.of(), 2, (task, sample) -> false);
-        book.deal("a");
-        book.answered("a", 0);
-        book.lost("a");
+    void shouldReassignTheSamplesOfALostProcess() {
+        SampleTracker tracker = new SampleTracker(samples(), Map.of(), 2, (task, sample) -> false);
+        tracker.assign("a");
+        tracker.answered("a", 0);
+        tracker.lost("a");
 
-        assertThat(book.answered("a", 1)).as("it is not expected any more").isEmpty();
-        assertThat(book.deal("b")).contains(new Slice("arts", 1, 4));
+        assertThat(tracker.answered("a", 1)).as("it is not expected any more").isEmpty();
+        assertThat(tracker.assign("b")).contains(new Slice("arts", 1, 4));
     }
 
     @Test
-    void shouldAskForNothingThatWasAnsweredBefore() {
-        SampleTracker book =
+    void shouldSkipAnsweredSamples() {
+        SampleTracker tracker =
                 new SampleTracker(samples(), Map.of(), 2, (task, sample) -> task.equals("arts") && sample < 5);
 
-        assertThat(book.done()).isEqualTo(5);
-        assertThat(book.deal("a")).contains(new Slice("arts", 5, 6));
-        assertThat(book.deal("b")).contains(new Slice("law", 0, 1));
+        assertThat(tracker.done()).isEqualTo(5);
+        assertThat(tracker.assign("a")).contains(new Slice("arts", 5, 6));
+        assertThat(tracker.assign("b")).contains(new Slice("law", 0, 1));
     }
 }

@@ -51,12 +51,12 @@ class StageRuleTest {
         "SUCCEEDED, false, false, NEXT",
         "SUCCEEDED, true,  true,  NEXT"
     })
-    void itFollowsItsStage(JobState state, boolean followed, boolean stopping, Step step) {
-        assertThat(StageRule.decide(stage(state), followed, stopping)).isEqualTo(step);
+    void itFollowsItsStage(JobState state, boolean seenActive, boolean stopping, Step step) {
+        assertThat(StageRule.decide(stage(state), seenActive, stopping)).isEqualTo(step);
     }
 
     @Test
-    void aStageThatIsNotThereIsMadeUnlessThePipelineStops() {
+    void aMissingStageIsSubmittedUnlessThePipelineStops() {
         assertThat(StageRule.decide(null, false, false)).isEqualTo(Step.SUBMIT);
         assertThat(StageRule.decide(null, false, true)).isEqualTo(Step.STOPPED);
     }

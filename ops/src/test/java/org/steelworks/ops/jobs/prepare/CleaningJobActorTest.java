@@ -127,9 +127,9 @@ class CleaningJobActorTest {
                 .containsSubsequence("stopped", "planned", "node_joined", "ended")
                 .endsWith("ended");
         assertThat(news)
-                .filteredOn(told ->
-                        told instanceof RunNews.Told event && !event.type().equals(RunNews.Told.PROGRESS))
-                .extracting(told -> ((RunNews.Told) told).type())
+                .filteredOn(item ->
+                        item instanceof RunNews.Told event && !event.type().equals(RunNews.Told.PROGRESS))
+                .extracting(item -> ((RunNews.Told) item).type())
                 .containsExactlyElementsOf(types());
         assertThat(temp.resolve("job/texts.jsonl")).content().isEqualTo("{\"text\": \"long enough\"}\n");
     }
@@ -179,7 +179,7 @@ class CleaningJobActorTest {
 
     @ParameterizedTest
     @CsvSource({"'', 2", "'document: file', 1", "'document: line', 3"})
-    void shouldMakeTheDocumentsThatItsRecipeAsksFor(String document, int documents) throws IOException {
+    void shouldSplitDocumentsAsTheRecipeSpecifies(String document, int documents) throws IOException {
         Files.writeString(temp.resolve("poem.txt"), "the first line\n\nthe second line\nthe third line\n");
         kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
 
@@ -190,7 +190,7 @@ class CleaningJobActorTest {
     }
 
     @Test
-    void shouldFailWhereANewerSchedulerHadTheFolder() throws IOException {
+    void shouldFailIfANewerSchedulerOwnsTheFolder() throws IOException {
         Files.createDirectories(temp.resolve("job"));
         Files.writeString(temp.resolve("job/run.lock"), "%020d%n".formatted(7));
 

@@ -26,7 +26,7 @@ class CleaningPaceTest {
     }
 
     @Test
-    void shouldSayHowFarItIs() {
+    void shouldFormatTheProgress() {
         assertThat(CleaningPace.sentence(new JobView.Cleaning(1_250_000, 10_000_000, 1234, 1000, 3, 61.0)))
                 .hasToString("1.3 of 10.0 MB, 1,234 documents, 1,000 kept, 3 data nodes, 1:01 left");
         assertThat(CleaningPace.sentence(new JobView.Cleaning(0, 10_000_000, 0, 0, 1, null)))

@@ -13,7 +13,7 @@ class LocalModulesTest {
     private final ClassLoader modules = LocalModules.of(parent);
 
     @Test
-    void shouldShowTheSettingsOfActorsAndStreamsAlone() throws Exception {
+    void shouldExposeOnlyActorAndStreamSettings() throws Exception {
         assertThat(Collections.list(modules.getResources("reference.conf")))
                 .extracting(URL::toString)
                 .hasSize(3)
@@ -23,7 +23,7 @@ class LocalModulesTest {
     }
 
     @Test
-    void shouldHideWhatAClusterNeeds() {
+    void shouldHideClusterSettings() {
         Config config = PrepareSystemSettings.config(modules);
 
         assertThat(config.hasPath("pekko.remote")).isFalse();

@@ -21,7 +21,7 @@ class WanjuanLanguagesTest {
     }
 
     @Test
-    void shouldTellLanguagesByFoldersAndByTheNamesOfUnpackedFiles() throws IOException {
+    void shouldDetectLanguagesFromFolderAndFileNames() throws IOException {
         file("raw/CN/WebText-cn/part-1.jsonl.tar.gz");
         file("raw/CN/Law-cn/part-2.jsonl.tar.gz");
         file("raw/EN/WebText-en/part-1.jsonl.tar.gz");
@@ -37,7 +37,7 @@ class WanjuanLanguagesTest {
     }
 
     @Test
-    void shouldLeaveItToReadingToMissFiles() throws IOException {
+    void shouldPassAnEmptyFolderOnToTheReader() throws IOException {
         List<Path> empty = List.of(Files.createDirectories(folder.resolve("empty")));
 
         assertThat(WanjuanLanguages.of("w", empty)).isEqualTo(Map.of("w", empty));

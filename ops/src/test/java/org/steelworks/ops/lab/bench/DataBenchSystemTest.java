@@ -18,7 +18,7 @@ class DataBenchSystemTest {
     @TempDir
     private Path folder;
 
-    private final List<String> told = new ArrayList<>();
+    private final List<String> progress = new ArrayList<>();
 
     private DataComparison.Tools tools() throws Exception {
         return new DataComparison.Tools(TestLauncher.write(folder, 0), null, null);
@@ -36,16 +36,16 @@ class DataBenchSystemTest {
 
     @Test
     void everyJobWorksThroughTheWholeCorpus() throws Exception {
-        BenchCorpus corpus = BenchCorpus.make(folder, 1);
+        BenchCorpus corpus = BenchCorpus.generate(folder, 1);
         assertThat(corpus.bytes()).isBetween(1_000_000L, 1_010_000L);
 
-        ObjectNode cleaned = DataComparison.prepare(tools(), corpus, "steel-text-corrected", null, 1, told::add)
+        ObjectNode cleaned = DataComparison.prepare(tools(), corpus, "steel-text-corrected", null, 1, progress::add)
                 .run(folder);
         Path tokenizer = tokenizer();
-        ObjectNode tokens = DataComparison.tokenize(tools(), corpus, tokenizer, 1, told::add)
+        ObjectNode tokens = DataComparison.tokenize(tools(), corpus, tokenizer, 1, progress::add)
                 .run(folder);
         ObjectNode packed =
-                DataComparison.pack(tools(), corpus, tokenizer, 1, told::add).run(folder);
+                DataComparison.pack(tools(), corpus, tokenizer, 1, progress::add).run(folder);
 
         for (ObjectNode report : List.of(cleaned, tokens, packed)) {
             assertThat(report.path("documents").asLong()).isEqualTo(corpus.documents());
@@ -54,16 +54,16 @@ class DataBenchSystemTest {
             assertThat(report.path("steel").path("output").path("digest").asText())
                     .hasSize(32);
         }
-        for (String two : List.of("steel_two_threads", "steel_two_processes")) {
-            assertThat(cleaned.path(two).path("speed_up").asDouble()).isPositive();
-            assertThat(cleaned.path(two).path("output").path("same_as_steel").asBoolean())
+        for (String variant : List.of("steel_two_threads", "steel_two_processes")) {
+            assertThat(cleaned.path(variant).path("speed_up").asDouble()).isPositive();
+            assertThat(cleaned.path(variant).path("output").path("same_as_steel").asBoolean())
                     .isTrue();
         }
         assertThat(cleaned.path("steel").path("output").path("documents").asLong())
                 .isBetween(1L, corpus.documents());
         assertThat(tokens.path("steel").path("output").path("texts").asLong()).isEqualTo(corpus.documents());
         assertThat(packed.path("steel").path("output").path("blocks").asLong()).isPositive();
-        assertThat(told).anyMatch(line -> line.startsWith("pair 1 of 1: steel"));
+        assertThat(progress).anyMatch(line -> line.startsWith("pair 1 of 1: steel"));
     }
 
     @Test

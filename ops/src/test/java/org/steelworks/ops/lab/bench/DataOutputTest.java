@@ -46,7 +46,7 @@ class DataOutputTest {
     }
 
     @Test
-    void shouldTellIdsOfOneTextFromThoseOfTwo() throws IOException {
+    void shouldDistinguishDocumentBoundaries() throws IOException {
         Path one = Files.writeString(folder.resolve("one.jsonl"), "{\"ids\": [1, 2]}\n");
         Path two = Files.writeString(folder.resolve("two.jsonl"), "{\"ids\": [1]}\n{\"ids\": [2]}\n");
 
@@ -56,7 +56,7 @@ class DataOutputTest {
     }
 
     @Test
-    void shouldCompareBlocksHoweverTheLastFileIsFilled() throws IOException {
+    void shouldIgnorePaddingInTheLastShard() throws IOException {
         Path ours = shards("ours", new int[][] {{1, 2, 3, 4, 5, 9}});
         Path theirs = shards("theirs", new int[][] {{1, 2, 3}, {4, 5, 9, 9, 9, 9}});
         Path others = shards("others", new int[][] {{1, 2, 3}, {4, 5, 6}});

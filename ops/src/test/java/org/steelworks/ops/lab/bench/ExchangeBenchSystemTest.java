@@ -25,13 +25,13 @@ class ExchangeBenchSystemTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void membersExchangeAndAgree(int members) throws IOException {
-        List<String> said = new ArrayList<>();
+        List<String> progress = new ArrayList<>();
 
-        ObjectNode report = new ExchangeComparison(new ExchangeBench(8, members, 3), null, 1, said::add).run(dir);
+        ObjectNode report = new ExchangeComparison(new ExchangeBench(8, members, 3), null, 1, progress::add).run(dir);
 
         assertThat(report.path("bytes").asLong()).isBetween(7L << 20, 8L << 20);
         assertThat(report.path("workers").asInt()).isEqualTo(members);
         assertThat(report.path("steel").path("gb_per_second").asDouble()).isPositive();
-        assertThat(said).hasSize(1);
+        assertThat(progress).hasSize(1);
     }
 }

@@ -13,7 +13,7 @@ class InventedExamTest {
             Pattern.compile("\\D+(\\d+)\\D+(\\d+)\\D+(\\d+)[^,]+,(\\d+),(\\d+),(\\d+),(\\d+),([A-D])");
 
     @Test
-    void theLetterNamesTheSum() {
+    void shouldLabelTheCorrectOption() {
         List<String> rows = InventedExam.rows(50, new SplittableRandom(3));
 
         assertThat(rows).hasSize(51);

@@ -8,17 +8,17 @@ import org.junit.jupiter.api.Test;
 
 class MedianTest {
     @Test
-    void theMiddleOne() {
+    void shouldTakeTheMiddleOfAnOddCount() {
         assertThat(Median.of(3, 1, 2)).isEqualTo(new Median(2, 1, 3));
     }
 
     @Test
-    void theMeanOfTheTwoInTheMiddle() {
+    void shouldAverageTheMiddleOfAnEvenCount() {
         assertThat(Median.of(4, 1, 3, 2)).isEqualTo(new Median(2.5, 1, 4));
     }
 
     @Test
-    void nothingHasNoMiddle() {
+    void shouldRejectAnEmptyList() {
         assertThatIllegalArgumentException().isThrownBy(() -> Median.of(List.of()));
     }
 

@@ -23,21 +23,21 @@ class ModelBenchSystemTest {
     @TempDir
     private Path dir;
 
-    private final List<String> said = new ArrayList<>();
+    private final List<String> progress = new ArrayList<>();
 
     @Test
     void questionsAreAskedAndMeasured() throws IOException {
-        ObjectNode report = new EvalBench(TINY, 3, 1, null, 1, said::add).run(dir);
+        ObjectNode report = new EvalBench(TINY, 3, 1, null, 1, progress::add).run(dir);
 
         assertThat(report.at("/steel/ms_per_question").asDouble()).isPositive();
         assertThat(report.path("questions").asInt()).isEqualTo(3);
         assertThat(report.has("baselines")).isFalse();
-        assertThat(said).hasSize(1);
+        assertThat(progress).hasSize(1);
     }
 
     @Test
-    void aServerAnswersOneAndEight() throws IOException {
-        ObjectNode report = new ServeBench(TINY, 3, 1, null, 1, said::add).run(dir);
+    void shouldServeOneAndEightClients() throws IOException {
+        ObjectNode report = new ServeBench(TINY, 3, 1, null, 1, progress::add).run(dir);
 
         JsonNode steel = report.path("steel");
         assertThat(steel.path("first_token_ms").asDouble()).isPositive();
@@ -47,7 +47,7 @@ class ModelBenchSystemTest {
     }
 
     @Test
-    void aServerEndsWithItsOwner() throws IOException {
+    void shouldStopTheServerOnClose() throws IOException {
         Path model = UntrainedFolder.write(TINY, dir);
         long pid;
         try (ServerProcess server = ServerProcess.start(model, 1, 1, dir)) {
@@ -59,14 +59,14 @@ class ModelBenchSystemTest {
     }
 
     @Test
-    void aServerThatCannotStartSaysWhy() {
+    void shouldReportWhyAServerCannotStart() {
         assertThatThrownBy(() -> ServerProcess.start(dir.resolve("nothing"), 1, 1, dir))
                 .isInstanceOf(BenchFailure.class)
                 .hasMessageContaining("there is no such folder");
     }
 
     @Test
-    void likelihoodsThatDifferAreDifferentWork() {
+    void shouldRejectDifferingLogLikelihoods() {
         assertThat(EvalBench.difference(List.of(-1.0, -2.0), List.of(-1.00005, -2.0)))
                 .isBetween(4.9e-5, 5.1e-5);
         assertThatThrownBy(() -> EvalBench.difference(

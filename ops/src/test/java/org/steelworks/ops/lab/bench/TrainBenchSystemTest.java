@@ -33,7 +33,7 @@ class TrainBenchSystemTest {
     }
 
     @Test
-    void aRunThatFailsIsToldWithItsLastWords() throws IOException {
+    void shouldReportAFailedRunWithItsLogTail() throws IOException {
         TrainBench bench = new TrainBench(TestLauncher.write(dir, 9), TINY, "fp32", "cpu", 1, 1, 1);
         bench.prepare(dir);
 
@@ -44,7 +44,7 @@ class TrainBenchSystemTest {
     }
 
     @Test
-    void leavesMustBeShared() {
+    void shouldRequireMicroBatchesDivisibleByWorkers() {
         assertThatThrownBy(() -> new TrainBench(Path.of("steel"), TINY, "fp32", "cpu", 3, 1, 1))
                 .isInstanceOf(BenchFailure.class)
                 .hasMessageContaining("--accumulate 2");

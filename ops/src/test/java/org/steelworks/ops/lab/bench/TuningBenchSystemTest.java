@@ -27,7 +27,7 @@ class TuningBenchSystemTest {
     private Path dir;
 
     @Test
-    void examplesAreLearntAloneAndPacked() throws IOException {
+    void shouldMeasureUnpackedAndPackedSft() throws IOException {
         JsonNode report = new TuningBench(TestLauncher.write(dir, 0), TINY, 1, 1, null, 1, line -> {}).run(dir);
 
         assertThat(report.at("/steel/learnt_tokens_per_second").asDouble()).isPositive();
@@ -36,7 +36,7 @@ class TuningBenchSystemTest {
     }
 
     @Test
-    void aGivenModelIsMeasuredBesideItsPlan() throws IOException {
+    void shouldCompareAGivenModelWithItsPlan() throws IOException {
         UntrainedFolder.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
                         TestLauncher.write(dir, 0), dir.resolve("model"), 0, 1, 1, null, 1, line -> {})
@@ -51,7 +51,7 @@ class TuningBenchSystemTest {
     }
 
     @Test
-    void answersAreWrittenAndLearntFrom() throws IOException {
+    void shouldMeasureRolloutsAndGrpoSteps() throws IOException {
         JsonNode report = new RolloutBench(TestLauncher.write(dir, 0), TINY, 1, 2, 4, null, 1, line -> {}).run(dir);
 
         assertThat(report.at("/steel/processor_ms_per_token").asDouble()).isPositive();

@@ -33,7 +33,7 @@ class CampaignReportTest {
     }
 
     @Test
-    void itSaysWhetherPromisesWereKept() throws IOException {
+    void shouldReportWhetherRecoveryTimesWereMet() throws IOException {
         report("ab", true).write(folder);
 
         String json = Files.readString(folder.resolve("campaign.json"));
@@ -44,7 +44,7 @@ class CampaignReportTest {
     }
 
     @Test
-    void itSaysWhereTheTimeWent() throws IOException {
+    void shouldReportTheTimeBreakdown() throws IOException {
         report("ab", true).write(folder);
 
         assertThat(Files.readString(folder.resolve("campaign.json")))
@@ -57,7 +57,7 @@ class CampaignReportTest {
     }
 
     @Test
-    void otherBitsAreNoSuccess() {
+    void shouldNotBeExactIfHashOrLedgerDiffers() {
         assertThat(report("ab", true).exact()).isTrue();
         assertThat(report("ac", true).exact()).isFalse();
         assertThat(report("ab", false).exact()).isFalse();

@@ -18,7 +18,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void theyComeAsOftenAsAskedAndAreOfAllKinds() {
+    void shouldMatchTheRequestedRateAndCoverAllKinds() {
         List<Fault> plan = FaultPlan.of(1, 15, 150_000, 3);
 
         assertThat(plan.size()).isBetween(9_500, 10_500);
@@ -55,7 +55,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void theMachineWithTheJobsIsOnlyKilledAsSuch() {
+    void shouldTakeDownTheControlMachineOnlyWithKillControl() {
         for (Fault fault : FaultPlan.of(2, 1, 5_000, 3)) {
             switch (fault.kind()) {
                 case KILL_MACHINE, CUT_MACHINE, SLOW_MACHINE ->

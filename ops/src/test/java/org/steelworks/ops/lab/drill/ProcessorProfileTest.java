@@ -19,7 +19,7 @@ class ProcessorProfileTest {
     }
 
     @Test
-    void shouldCountWhatAThreadComputedSinceTheStartUnderItsUse() throws Exception {
+    void shouldAttributeCpuTimeSinceTheStartToTheThreadsCategory() throws Exception {
         CompletableFuture<Double> counted = new CompletableFuture<>();
         Runnable device = () -> {
             compute(0.5);
@@ -37,7 +37,7 @@ class ProcessorProfileTest {
     }
 
     @Test
-    void shouldKnowThreadsByTheirShortenedNames() {
+    void shouldClassifyTruncatedThreadNames() {
         assertThat(ProcessorUse.of("C2 CompilerThre")).isEqualTo(ProcessorUse.COMPILERS);
         assertThat(ProcessorUse.of("/dev/shm/steel-")).isEqualTo(ProcessorUse.DATA_PLANE);
         assertThat(ProcessorUse.of("steel-worker-pe")).isEqualTo(ProcessorUse.ACTORS);

@@ -23,20 +23,20 @@ class StepClockTest {
     }
 
     @Test
-    void itSaysWhenStepsWereSeen() throws IOException {
+    void shouldRecordWhenStepsAppear() throws IOException {
         StepClock clock = new StepClock(run);
-        clock.look(0);
+        clock.poll(0);
         assertThat(clock.last()).isZero();
         for (int i = 1; i <= 5; i++) {
             step(i, 2, 1);
-            clock.look(i);
+            clock.poll(i);
         }
         // A fault stalls the run and prolongs the step in progress.
         step(6, 1, 7);
-        clock.look(12);
+        clock.poll(12);
         for (int i = 7; i <= 10; i++) {
             step(i, 1, 2);
-            clock.look(12 + 2.0 * (i - 6));
+            clock.poll(12 + 2.0 * (i - 6));
         }
 
         assertThat(clock.firstAfter(5)).isEqualTo(12);
@@ -55,13 +55,13 @@ class StepClockTest {
         StepClock clock = new StepClock(run);
         step(1, 1, 1);
         step(2, 1, 1);
-        clock.look(2);
+        clock.poll(2);
         Files.writeString(run.resolve("metrics.jsonl"), "");
         step(1, 1, 1);
-        clock.look(3);
+        clock.poll(3);
         step(2, 1, 1);
         step(3, 1, 1);
-        clock.look(5);
+        clock.poll(5);
 
         assertThat(clock.steps()).extracting(StepClock.Seen::step).containsExactly(1L, 2L, 3L);
     }

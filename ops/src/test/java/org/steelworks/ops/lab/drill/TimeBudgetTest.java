@@ -24,7 +24,7 @@ class TimeBudgetTest {
     }
 
     @Test
-    void shouldTellStallsFromSlowerSteps() {
+    void shouldSeparateStallsFromSlowerSteps() {
         steps(5, 1, 2, 1);
         now += 4;
         steps(1, 2, 1, 3);
@@ -37,7 +37,7 @@ class TimeBudgetTest {
     }
 
     @Test
-    void shouldLoseNothingToCalmStepsOfUnequalLength() {
+    void shouldCountUnevenUndisturbedStepsAsUseful() {
         steps(3, 1, 2, 1.5);
         for (int i = 0; i < 5; i++) {
             // Every fourth step saves a checkpoint.
@@ -50,7 +50,7 @@ class TimeBudgetTest {
     }
 
     @Test
-    void shouldMeasureACampaignThatIsNeverCalmByTheStepsBeforeIt() {
+    void shouldUseCalibrationStepsIfAllCampaignStepsAreDisturbed() {
         steps(10, 1, 2, 9);
         double warm = now;
         steps(3, 2, 2, 5);
@@ -63,7 +63,7 @@ class TimeBudgetTest {
     }
 
     @Test
-    void shouldTakeAStepWithoutATimeForAUsualOne() {
+    void shouldGiveAnUntimedStepTheReferenceDuration() {
         steps(13, 1, 1, 1);
         now += 7;
         steps(1, 2, 1, 0);

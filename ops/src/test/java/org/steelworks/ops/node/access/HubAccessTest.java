@@ -92,7 +92,7 @@ class HubAccessTest {
     }
 
     @Test
-    void shouldNotCallARateLimitForbidden() {
+    void shouldReportARateLimitAsUnavailable() {
         server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=55");
         assertThatThrownBy(() -> require(NAME, "")).isInstanceOfSatisfying(AccessRefused.class, e -> {
             assertThat(e.kind()).isEqualTo(AccessRefused.Kind.UNAVAILABLE);
@@ -114,10 +114,10 @@ class HubAccessTest {
                 .hasMessageStartingWith("steel.access." + setting.substring(0, setting.indexOf(' ')));
     }
 
-    private void assertRefused(String model, String settings, String named) {
+    private void assertRefused(String model, String settings, String expectedHint) {
         assertThatThrownBy(() -> require(model, settings))
                 .isInstanceOfSatisfying(
-                        AccessRefused.class, e -> assertThat(e.hint()).contains(named));
+                        AccessRefused.class, e -> assertThat(e.hint()).contains(expectedHint));
     }
 
     private void require(String model, String settings) {

@@ -107,10 +107,10 @@ class JobInputsTest {
     @Test
     void aDeletedBaseIsNotReplacedByOneInTheWorkingFolder() throws IOException {
         String recipe = sft(adapter("./src"));
-        Path own = Files.createDirectory(root.resolve("adapter/src"));
+        Path localBase = Files.createDirectory(root.resolve("adapter/src"));
         JobInputs inputs = submit(recipe);
-        Files.delete(own);
-        assertThatThrownBy(() -> start(recipe, inputs)).hasMessageContaining("is not a folder at " + own);
+        Files.delete(localBase);
+        assertThatThrownBy(() -> start(recipe, inputs)).hasMessageContaining("is not a folder at " + localBase);
     }
 
     @Test

@@ -19,8 +19,8 @@ class AnswersSectionTest {
 
     private static String page(Language language, String verdict, Completions answers) {
         Html html = new Html();
-        AnswersSection.Wish wish = AnswersSection.Wish.of(Map.of("verdict", verdict, "answers_of", "x"));
-        new AnswersSection(html, new Words(language)).of(new JobId("train-0001"), wish, answers);
+        AnswersSection.Wish options = AnswersSection.Wish.of(Map.of("verdict", verdict, "answers_of", "x"));
+        new AnswersSection(html, new Words(language)).of(new JobId("train-0001"), options, answers);
         return html.toString();
     }
 
@@ -40,7 +40,7 @@ class AnswersSectionTest {
     }
 
     @Test
-    void shouldBeAbsentWhereARunWritesNoAnswers() {
+    void shouldRenderNothingWithoutCompletions() {
         assertThat(page(Language.EN, "", Completions.NONE)).isEmpty();
     }
 }

@@ -13,7 +13,7 @@ import org.steelworks.ops.node.status.Attention;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
 class AttentionSectionTest {
-    private static ClusterSnapshot cluster(Attention... attentions) {
+    private static ClusterSnapshot cluster(Attention... alerts) {
         return new ClusterSnapshot(
                 9,
                 0,
@@ -24,21 +24,21 @@ class AttentionSectionTest {
                 List.of(),
                 List.of(),
                 Map.of(),
-                List.of(attentions),
+                List.of(alerts),
                 List.of());
     }
 
     @ParameterizedTest
     @EnumSource
-    void shouldStandAboveEverythingElseOnThePage(Attention.Kind kind) {
-        Attention attention =
+    void shouldShowAlertsAtTheTopOfThePage(Attention.Kind kind) {
+        Attention alert =
                 new Attention(kind, "x", 5, List.of("a<b", "c", "d", "e"), ReasonCode.KILLED_ON_REQUEST.of());
 
         for (Language language : Language.values()) {
-            String page = OverviewPage.render(language, cluster(attention), PageRequest.NOTHING);
+            String page = OverviewPage.render(language, cluster(alert), PageRequest.EMPTY);
 
             String sentence =
-                    new Html().text(language.attention().sentence(attention)).toString();
+                    new Html().text(language.attention().sentence(alert)).toString();
             assertThat(page.indexOf(sentence, page.indexOf("<main")))
                     .isPositive()
                     .isLessThan(page.indexOf("class=\"tiles\""));
@@ -48,8 +48,8 @@ class AttentionSectionTest {
     }
 
     @Test
-    void shouldSayThatNothingNeedsAPerson() {
-        assertThat(OverviewPage.render(Language.EN, cluster(), PageRequest.NOTHING))
+    void shouldShowTheAllClearWithoutAlerts() {
+        assertThat(OverviewPage.render(Language.EN, cluster(), PageRequest.EMPTY))
                 .contains("Nothing needs you now")
                 .doesNotContain("data-kind=");
     }

@@ -17,10 +17,10 @@ import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.run.files.Completions;
 
 class CleaningPageTest {
-    private static final ClusterSnapshot NOBODY = new ClusterSnapshot(
+    private static final ClusterSnapshot EMPTY_CLUSTER = new ClusterSnapshot(
             0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(), List.of());
 
-    private static JobView job(JobState state, JobView.Cleaning cleaning) {
+    private static JobView job(JobState state, JobView.Cleaning progress) {
         return new JobView(
                 new JobId("prepare-0001"),
                 "texts",
@@ -37,26 +37,26 @@ class CleaningPageTest {
                 "/d",
                 1,
                 2,
-                cleaning,
+                progress,
                 null,
                 0,
                 null);
     }
 
     @Test
-    void shouldShowHowFarACleaningIsAndWhatHappenedToItsNodes() {
+    void shouldShowPreprocessingProgressAndNodeEvents() {
         RunEvent lost = new RunEvent(
                 5, "prepare-0001", "node_lost", null, "10.0.0.2:7702", null, Reason.plain("it left"), null);
 
         String page = RunPage.render(
                 Language.EN,
                 job(JobState.RUNNING, new JobView.Cleaning(1_250_000, 10_000_000, 4321, 4000, 3, 61.0)),
-                NOBODY,
+                EMPTY_CLUSTER,
                 List.of(),
                 List.of(lost),
                 List.of(new OperatorCounts.Count("text_length_filter", 4321, 4000, 0, 2.0)),
                 List.of(),
-                PageRequest.NOTHING,
+                PageRequest.EMPTY,
                 Completions.NONE,
                 null);
 
@@ -70,16 +70,16 @@ class CleaningPageTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldKeepTheUnitsOfACleaningThatHasEnded(Language language) {
+    void shouldShowTheUnitsOfAFinishedJob(Language language) {
         String page = RunPage.render(
                 language,
                 job(JobState.SUCCEEDED, null),
-                NOBODY,
+                EMPTY_CLUSTER,
                 List.of(),
                 List.of(),
                 List.of(),
                 List.of(),
-                PageRequest.NOTHING,
+                PageRequest.EMPTY,
                 Completions.NONE,
                 null);
 

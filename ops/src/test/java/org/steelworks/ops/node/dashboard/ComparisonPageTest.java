@@ -28,7 +28,7 @@ import org.steelworks.ops.node.http.RunningServer;
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ComparisonPageTest {
-    private static final Path PICTURES = Path.of("target", "pictures");
+    private static final Path SCREENSHOTS = Path.of("target", "pictures");
     private static final String RECIPE = "kind: eval\neval: {model: model, tasks: [cmmlu], data: exam}\n";
 
     private TestBrowser browser;
@@ -87,12 +87,12 @@ class ComparisonPageTest {
 
     @AfterEach
     void closePage() {
-        visit.closeQuietly(server.url());
+        visit.closeAndVerify(server.url());
     }
 
-    private void picture(String name) {
+    private void screenshot(String name) {
         page.screenshot(new Page.ScreenshotOptions()
-                .setPath(PICTURES.resolve(name + ".png"))
+                .setPath(SCREENSHOTS.resolve(name + ".png"))
                 .setFullPage(true));
     }
 
@@ -108,11 +108,11 @@ class ComparisonPageTest {
         // both right 2, only the first 31, only the second 1, neither 1
         assertThat(page.locator("#compared tr[data-row=exam] td.n").allInnerTexts())
                 .startsWith("0.5000", "0.5000", "35", "2", "31", "1", "1", "< 0.0001");
-        assertThat(page.locator(".questions > li")).hasCount(ComparisonPage.PAGE);
+        assertThat(page.locator(".questions > li")).hasCount(ComparisonPage.PAGE_SIZE);
         assertThat(page.locator(".questions > li").first()).containsText("<script>alert(1)</script> & “水”");
         assertThat(page.locator(".pages")).containsText("page 1 of 2, 32 questions");
-        assertThat(visit.seriousFaults()).isEmpty();
-        picture("comparison");
+        assertThat(visit.accessibilityViolations()).isEmpty();
+        screenshot("comparison");
 
         page.locator(".pages a[rel=next]").click();
         assertThat(page.locator(".questions > li")).hasCount(12);
@@ -125,7 +125,7 @@ class ComparisonPageTest {
     }
 
     @Test
-    void shouldSpeakChineseAndFitAPhone() {
+    void shouldRenderInChineseAndFitAPhone() {
         page.setViewportSize(390, 844);
         page.navigate(server.url() + "/ui/runs/" + first + "/compare?with=" + second + "&show=all");
         page.locator("a.tongue").click();
@@ -134,8 +134,8 @@ class ComparisonPageTest {
         assertThat(page.locator(".pages")).containsText("35 题");
         assertThat(((Number) page.evaluate("document.documentElement.scrollWidth")).intValue())
                 .isLessThanOrEqualTo(390);
-        assertThat(visit.seriousFaults()).isEmpty();
-        picture("comparison-phone-zh");
+        assertThat(visit.accessibilityViolations()).isEmpty();
+        screenshot("comparison-phone-zh");
     }
 
     @Test
@@ -151,6 +151,6 @@ class ComparisonPageTest {
         assertThat(page.locator("#compared")).containsText("There is no evaluation " + training);
         page.navigate(server.url() + "/ui/runs/" + training + "/compare?with=" + first);
         assertThat(page.locator("main")).containsText("there is no training job '" + first + "'");
-        visit.forgive("404");
+        visit.ignoreErrors("404");
     }
 }

@@ -53,7 +53,7 @@ import org.steelworks.ops.run.curves.StepMetricsJson;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DashboardBrowserTest {
-    private static final Path PICTURES = Path.of("target", "pictures");
+    private static final Path SCREENSHOTS = Path.of("target", "pictures");
     /** The bound we promise: a lost worker shows within two seconds. */
     private static final double SHOWN_WITHIN_MS = 2_000;
 
@@ -70,7 +70,7 @@ class DashboardBrowserTest {
         browser = new TestBrowser();
         server = new RunningServer(folder);
         run = startRun();
-        feed();
+        populateBoard();
     }
 
     @AfterAll
@@ -87,7 +87,7 @@ class DashboardBrowserTest {
 
     @AfterEach
     void closePage() {
-        visit.closeQuietly(server.url());
+        visit.closeAndVerify(server.url());
     }
 
     private RunRequest startRun() throws Exception {
@@ -133,7 +133,7 @@ class DashboardBrowserTest {
                 step, loss, 1.4, lr, 4096, 4096L * step, 1.7, rate, null, 3, step > 62 ? 2 : 1, null, null, 0);
     }
 
-    private void feed() {
+    private void populateBoard() {
         run.replyTo().tell(new RunUpdate.Progress(120, 200, 2.23, 2412, 2, 3));
         server.board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(
                 new ClusterView.Member(
@@ -161,17 +161,17 @@ class DashboardBrowserTest {
                     0)));
         }
         String job = run.job().value();
-        tell(now - 90_000, job, "generation", 1L, null, 0L, "3 workers are ready: leaves 0..7 shared 3/3/2", null);
-        tell(now - 40_000, job, "lost", 1L, "node-1/w1", 62L, "process 4243 was killed (signal 9)", null);
-        tell(now - 39_400, job, "generation", 2L, null, 62L, "node-1/w1 is gone: its leaves go to w0 and w2", null);
-        tell(now - 39_000, job, "recovered", 2L, null, 63L, "", 0.84);
-        tell(now - 20_000, job, "checkpoint", 2L, null, 100L, "step-00000100 is complete", null);
+        publishEvent(now - 90_000, job, "generation", 1L, null, 0L, "3 workers are ready: leaves 0..7 shared 3/3/2", null);
+        publishEvent(now - 40_000, job, "lost", 1L, "node-1/w1", 62L, "process 4243 was killed (signal 9)", null);
+        publishEvent(now - 39_400, job, "generation", 2L, null, 62L, "node-1/w1 is gone: its leaves go to w0 and w2", null);
+        publishEvent(now - 39_000, job, "recovered", 2L, null, 63L, "", 0.84);
+        publishEvent(now - 20_000, job, "checkpoint", 2L, null, 100L, "step-00000100 is complete", null);
     }
 
-    private void tell(
-            long at, String job, String type, Long generation, String worker, Long step, String why, Double recovery) {
+    private void publishEvent(
+            long timeMs, String job, String type, Long generation, String worker, Long step, String reason, Double recovery) {
         server.board.tell(new StatusBoard.RunHappened(
-                new RunEvent(at, job, type, generation, worker, step, Reason.plain(why), recovery)));
+                new RunEvent(timeMs, job, type, generation, worker, step, Reason.plain(reason), recovery)));
     }
 
     private WorkerView worker(int slot, WorkerView.State state, String failure) {
@@ -226,9 +226,9 @@ class DashboardBrowserTest {
                 .isLessThanOrEqualTo(390);
     }
 
-    private void picture(String name) {
+    private void screenshot(String name) {
         page.screenshot(new Page.ScreenshotOptions()
-                .setPath(PICTURES.resolve(name + ".png"))
+                .setPath(SCREENSHOTS.resolve(name + ".png"))
                 .setFullPage(true));
     }
 
@@ -236,7 +236,7 @@ class DashboardBrowserTest {
     void shouldShowALostWorkerWithinTwoSeconds() {
         signIn("/");
         assertThat(workerRow("node-1/w1")).containsText("Running");
-        picture("overview");
+        screenshot("overview");
 
         server.board.tell(
                 new StatusBoard.WorkerChanged(worker(1, WorkerView.State.LOST, "process 4243 was killed (signal 9)")));
@@ -245,7 +245,7 @@ class DashboardBrowserTest {
                 .containsText("Lost", new LocatorAssertions.ContainsTextOptions().setTimeout(SHOWN_WITHIN_MS));
         assertThat(workerRow("node-1/w1")).containsText("signal 9");
         assertThat(page.locator("#tiles")).containsText("1 lost");
-        picture("overview-lost");
+        screenshot("overview-lost");
 
         server.board.tell(new StatusBoard.WorkerChanged(worker(1, WorkerView.State.RUNNING, null)));
         assertThat(workerRow("node-1/w1"))
@@ -260,7 +260,7 @@ class DashboardBrowserTest {
         Locator supervisor = page.locator("#actors tr", new Page.LocatorOptions().setHasText("worker supervisor"));
         assertThat(supervisor).containsText("closed its pipe");
         assertThat(supervisor).containsText("ago");
-        picture("cluster");
+        screenshot("cluster");
 
         server.board.tell(new StatusBoard.ActorChanged(new ActorView(
                 "/user/run-coordinator",
@@ -281,7 +281,7 @@ class DashboardBrowserTest {
     }
 
     @Test
-    void shouldDrawCurvesTellRecoveriesAndStopTheRunByItsButton() throws Exception {
+    void shouldShowCurvesAndRecoveriesAndStopTheRun() throws Exception {
         signIn("/ui/runs/" + run.job());
 
         assertThat(page.locator("#chart-loss path.chart-line")).isVisible();
@@ -295,7 +295,7 @@ class DashboardBrowserTest {
         assertThat(page.locator("#chart-loss .readout")).not().isEmpty();
         page.locator("#chart-loss summary").click();
         assertThat(page.locator("#chart-loss tbody tr").first()).containsText("120");
-        picture("run");
+        screenshot("run");
         assertThat(page.locator("#timeline li").nth(2)).isVisible();
         page.setViewportSize(390, 844);
         assertFitsAPhone();
@@ -315,7 +315,7 @@ class DashboardBrowserTest {
     }
 
     @Test
-    void shouldPutWhatNeedsAPersonOnTopWithWhatToDoAndReasonsFirstOnAPhone() {
+    void shouldShowAlertsOnTopAndReasonsFirstOnAPhone() {
         String failure = "given up after 5 starts that ended alike: its process ended with code 70";
         WorkerView broken = new WorkerView(
                 "node-2/w0",
@@ -354,53 +354,53 @@ class DashboardBrowserTest {
         assertThat(first).containsText("The disk of node-1 is full: 19.1 MiB left at /data");
         assertThat(first).containsText("What to do: Delete");
         assertThat(page.locator(".alarm[data-kind=worker_given_up] button")).hasText("Restart");
-        picture("attention");
+        screenshot("attention");
         page.setViewportSize(390, 844);
         Locator reason = workerRow("node-2/w0").locator("td.why");
         assertThat(reason).containsText("given up after 5 starts");
         org.assertj.core.api.Assertions.assertThat(reason.boundingBox().y)
                 .isLessThan(workerRow("node-2/w0").locator("td.n").last().boundingBox().y);
         assertFitsAPhone();
-        picture("attention-phone");
+        screenshot("attention-phone");
         page.locator("a.tongue").click();
         assertThat(page.locator("#attention .alarm").first()).containsText("节点 node-1 的磁盘已满");
-        picture("attention-phone-zh");
+        screenshot("attention-phone-zh");
         page.setViewportSize(1400, 900);
-        picture("attention-zh");
+        screenshot("attention-zh");
         page.navigate(server.url() + "/ui/cluster?lang=en");
         assertThat(page.locator("#members")).containsText("42 % of 16 cores");
         assertThat(page.locator("#members")).containsText("0.1.0 3f2a91bc");
-        picture("nodes");
+        screenshot("nodes");
         server.board.tell(new StatusBoard.WorkerRemoved(broken.id()));
     }
 
     @Test
-    void shouldChangeJobsByButtonsAndSayBesideThemWhyNot() throws Exception {
-        JobView waits = submit("waits", "one that waits");
+    void shouldChangeJobsWithButtonsAndShowErrorsInline() throws Exception {
+        JobView queuedJob = submit("waits", "one that waits");
         page.onDialog(Dialog::accept);
-        signIn("/ui/runs/" + waits.id());
+        signIn("/ui/runs/" + queuedJob.id());
 
         Locator priority = page.locator(".action", new Page.LocatorOptions().setHasText("Set priority"));
         priority.locator("input").fill("7");
         priority.locator("button").click();
         assertThat(priority.locator(".answer")).hasText("Done");
         await().atMost(Duration.ofSeconds(10))
-                .until(() -> server.job(waits.id()).priority() == 7);
+                .until(() -> server.job(queuedJob.id()).priority() == 7);
 
         page.locator("button[data-call$='/stop']").click();
         page.locator("button[data-method=DELETE]").click();
         page.navigate(server.url() + "/");
-        assertThat(page.locator("#jobs")).not().containsText(waits.id().value());
+        assertThat(page.locator("#jobs")).not().containsText(queuedJob.id().value());
 
         page.locator("#workers button").first().click();
         assertThat(page.locator("#workers .answer.bad")).containsText("node-1");
         assertThat(page.locator("#workers .answer.bad")).containsText("STEEL-");
-        picture("refused");
-        visit.forgive("404", "409");
+        screenshot("refused");
+        visit.ignoreErrors("404", "409");
     }
 
     @Test
-    void shouldSayThatWhatItShowsIsOldOnceItsNodeIsSilent() {
+    void shouldWarnOfStaleDataWhenTheNodeIsUnreachable() {
         signIn("/");
         assertThat(page.locator("#stale")).isHidden();
 
@@ -409,26 +409,26 @@ class DashboardBrowserTest {
 
         assertThat(page.locator("#stale")).isVisible(new LocatorAssertions.IsVisibleOptions().setTimeout(30_000));
         assertThat(page.locator("#stale")).containsText("what is shown below is out of date");
-        picture("stale");
+        screenshot("stale");
         page.navigate("about:blank");
-        visit.forgive();
+        visit.ignoreErrors();
         server.board.tell(new StatusBoard.WorkerChanged(worker(2, WorkerView.State.RUNNING, null)));
     }
 
     @Test
-    void shouldSpeakChineseAndStaySignedInByCookie() {
+    void shouldSwitchToChineseAndStaySignedIn() {
         signIn("/");
         page.locator("a.tongue").click();
 
         assertThat(page.locator("h1")).hasText("总览");
         assertThat(page.locator("html")).hasAttribute("lang", "zh");
-        picture("overview-zh");
+        screenshot("overview-zh");
         page.navigate(server.url() + "/ui/cluster");
         assertThat(page.locator("#workers")).containsText("运行中");
     }
 
     @Test
-    void shouldSayWhyThereIsNoPageAndLeadBack() {
+    void shouldShowAnErrorPageWithALinkHome() {
         signIn("/");
 
         page.navigate(server.url() + "/ui/runs/never-was");
@@ -436,24 +436,24 @@ class DashboardBrowserTest {
         assertThat(page.locator("h1")).hasText("There is no such page");
         assertThat(page.locator("main")).containsText("there is no job never-was");
         assertThat(page.locator("main")).containsText("STEEL-");
-        picture("no-page");
+        screenshot("no-page");
         page.locator("a.tongue").click();
         assertThat(page.locator("h1")).hasText("没有这个页面");
         page.navigate(server.url() + "/ui/nothing");
         assertThat(page.locator("main")).containsText("/ui/nothing");
         page.locator("main a").click();
         page.waitForURL(server.url() + "/");
-        visit.forgive("404");
+        visit.ignoreErrors("404");
     }
 
     @Test
-    void shouldRefuseAWrongTokenAndSignInByTheAddressesFragment() {
+    void shouldRejectAWrongTokenAndSignInFromTheUrlFragment() {
         page.navigate(server.url() + "/ui/login");
         page.fill("#token", "steel_wrong");
         page.click("button[type=submit]");
         assertThat(page.locator("#refused")).isVisible();
-        picture("login");
-        visit.forgive("401");
+        screenshot("login");
+        visit.ignoreErrors("401");
 
         page.navigate(server.url() + "/ui/login?again#token=" + server.admin);
         page.waitForURL(server.url() + "/");

@@ -15,7 +15,7 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
 class EvaluationPageTest {
-    private static final ClusterSnapshot NOBODY = new ClusterSnapshot(
+    private static final ClusterSnapshot EMPTY_CLUSTER = new ClusterSnapshot(
             0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(), List.of());
 
     private static JobView job(String id) {
@@ -47,10 +47,10 @@ class EvaluationPageTest {
         String page = RunPage.evaluation(
                 language,
                 job("eval-0001"),
-                NOBODY,
+                EMPTY_CLUSTER,
                 List.of(),
                 Map.of("cmmlu_arts", Map.of("acc", 0.25)),
-                PageRequest.NOTHING);
+                PageRequest.EMPTY);
 
         assertThat(page).contains("1\u202f234", "cmmlu_arts", "acc", "0.2500").doesNotContain("data-chart");
     }
@@ -62,13 +62,13 @@ class EvaluationPageTest {
         String page = RunPage.verification(
                 language,
                 job("verify-0001"),
-                NOBODY,
+                EMPTY_CLUSTER,
                 List.of(),
                 List.of(
                         new VerifiedPart(1, 10, 0L, null, List.of(), null),
                         new VerifiedPart(11, 20, 10L, difference, List.of(), null),
                         new VerifiedPart(21, 30, null, null, List.of("nobody computes them"), null)),
-                PageRequest.NOTHING);
+                PageRequest.EMPTY);
 
         assertThat(page)
                 .contains("1 – 10", "11 – 20", "ab", "cd")
@@ -80,7 +80,7 @@ class EvaluationPageTest {
 
     @Test
     void shouldSayThatResultsWereRemoved() {
-        ClusterSnapshot two = new ClusterSnapshot(
+        ClusterSnapshot snapshot = new ClusterSnapshot(
                 0,
                 0,
                 List.of(),
@@ -92,9 +92,9 @@ class EvaluationPageTest {
                 Map.of(),
                 List.of(),
                 List.of());
-        ComparisonWish wish = ComparisonWish.of(Map.of("with", "eval-0002", "page", "-3", "show", "nothing"));
+        ComparisonWish options = ComparisonWish.of(Map.of("with", "eval-0002", "page", "-3", "show", "nothing"));
 
-        String page = ComparisonPage.render(Language.EN, job("eval-0001"), two, wish, new Comparisons());
+        String page = ComparisonPage.render(Language.EN, job("eval-0001"), snapshot, options, new Comparisons());
 
         assertThat(page).contains("The results of eval-0001 are no longer in its folder");
     }

@@ -42,7 +42,7 @@ class JobListSectionTest {
     }
 
     @Test
-    void shouldShowWhatRunsBeforeSixtyThatWaitAndThoseInTheOrderInWhichTheyStart() {
+    void shouldListRunningJobsFirstAndQueuedJobsInStartOrder() {
         List<JobView> all = new ArrayList<>();
         all.add(job("old", JobState.SUCCEEDED, 0, 5));
         all.add(job("runs", JobState.RUNNING, 0, 6));

@@ -14,10 +14,10 @@ import org.steelworks.ops.platform.health.ActorView;
 
 class LanguageTest {
     @Test
-    void shouldHaveTheSameWordsInBothLanguages() {
+    void shouldHaveTheSameKeysInBothLanguages() {
         assertThat(Language.ZH.keys()).isEqualTo(Language.EN.keys());
         for (String key : Language.EN.keys()) {
-            assertThat(placeholders(Language.ZH.say(key))).as(key).isEqualTo(placeholders(Language.EN.say(key)));
+            assertThat(placeholders(Language.ZH.translate(key))).as(key).isEqualTo(placeholders(Language.EN.translate(key)));
         }
     }
 
@@ -27,7 +27,7 @@ class LanguageTest {
 
     @ParameterizedTest
     @EnumSource(Language.class)
-    void shouldHaveAWordForEveryState(Language language) {
+    void shouldTranslateEveryState(Language language) {
         Words words = new Words(language);
         for (JobState state : JobState.values()) {
             assertThat(words.badge(state)).contains("class=\"badge");
@@ -41,14 +41,14 @@ class LanguageTest {
     }
 
     @Test
-    void shouldHaveAWordForEveryEventOfARun() {
+    void shouldTranslateEveryRunEvent() {
         for (RunNotice.Type type : RunNotice.Type.values()) {
             assertThat(Language.EN.keys()).contains("event." + type.name().toLowerCase(Locale.ROOT));
         }
     }
 
     @Test
-    void shouldEscapeEverythingThatComesFromOutside() {
+    void shouldEscapeTextAndAttributes() {
         assertThat(new Html().element("a", "<script>\"&'", "href", "\"><img>").toString())
                 .isEqualTo("<a href=\"&quot;&gt;&lt;img&gt;\">&lt;script&gt;&quot;&amp;&#39;</a>");
     }

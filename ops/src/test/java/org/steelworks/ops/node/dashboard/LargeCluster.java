@@ -25,12 +25,12 @@ import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /**
  * Simulates the status reports of 125 nodes with 8 workers each, and of a scheduler with 200 jobs. One worker is lost,
- * one actor is restarting, and the job {@link #WAITS} is stuck.
+ * one actor is restarting, and the job {@link #STUCK_JOB} is stuck.
  */
 final class LargeCluster {
-    static final String WAITS = "sft-0107";
+    static final String STUCK_JOB = "sft-0107";
     /** The job that uses the first 512 workers. */
-    static final String LARGEST = "pretrain-0101";
+    static final String LARGEST_JOB = "pretrain-0101";
 
     private static final int NODES = 125;
     private static final int SLOTS = 8;
@@ -49,13 +49,13 @@ final class LargeCluster {
         "actor health",
         "shard reader"
     };
-    private static final String[] QUEUED = {
+    private static final String[] QUEUE_REASONS = {
         "needs 64 workers, 12 of 1000 are free",
         "waits behind job pretrain-0121 (priority 5)",
         "waits for another run of the token 'students', which may have 8 workers at once",
         "waits for a run to end: 20 may run at once"
     };
-    private static final String[] FAILED = {
+    private static final String[] FAILURE_REASONS = {
         "the loss is not finite at step 4711, three times in a row: lower train.lr",
         "its folder /data/runs/old is not on the control node that goes on with it: keep runs on storage that all"
                 + " control nodes see under the same path (steel.jobs.dir), then resume the job",
@@ -78,7 +78,7 @@ final class LargeCluster {
 
     /** Writes the metrics of the largest run's first 40,000 steps. */
     void writeMetrics() throws IOException {
-        Path run = Files.createDirectories(Path.of(dir, LARGEST));
+        Path run = Files.createDirectories(Path.of(dir, LARGEST_JOB));
         try (BufferedWriter out = Files.newBufferedWriter(run.resolve("metrics.jsonl"))) {
             for (int step = 1; step <= 40_000; step++) {
                 double loss = 2 + 8 * Math.exp(-step / 5_000.0) + 0.1 * Math.sin(step * 1.7);
@@ -90,14 +90,14 @@ final class LargeCluster {
     }
 
     /** Reports the resource usage of every node, stamped with the current time. */
-    void readMachines() {
+    void reportMachines() {
         for (int node = 1; node <= NODES; node++) {
             figures(node);
         }
     }
 
     /** Reports all members, actors, jobs, workers and events once. */
-    void tellAll() {
+    void reportAll() {
         List<ClusterView.Member> members = new ArrayList<>();
         for (int node = 1; node <= NODES; node++) {
             List<String> roles = node <= 3 ? List.of("control", "data", "gpu") : List.of("gpu");
@@ -116,7 +116,7 @@ final class LargeCluster {
             boolean recovered = i % 50 == 0;
             board.accept(new StatusBoard.RunHappened(new RunEvent(
                     now - i * 20_000L,
-                    LARGEST,
+                    LARGEST_JOB,
                     recovered ? "recovered" : i % 50 == 1 ? "lost" : "checkpoint",
                     7L,
                     i % 50 == 1 ? "node-040/w2" : null,
@@ -151,7 +151,7 @@ final class LargeCluster {
                 node(node),
                 lost ? 0 : 4000 + slot,
                 "cuda:" + slot,
-                idle ? null : node <= 64 ? LARGEST : node <= 110 ? "pretrain-0102" : "sft-0103",
+                idle ? null : node <= 64 ? LARGEST_JOB : node <= 110 ? "pretrain-0102" : "sft-0103",
                 lost ? WorkerView.State.LOST : idle ? WorkerView.State.IDLE : WorkerView.State.RUNNING,
                 idle || lost ? 0 : 40_000 + step,
                 idle || lost ? 0 : 7,
@@ -185,16 +185,16 @@ final class LargeCluster {
     private void actors(int node) {
         for (int i = 0; i < ROLES.length; i++) {
             String path = "/user/" + ROLES[i].replace(' ', '-');
-            boolean restarts = ROLES[i].equals("run coordinator") && node == 98;
+            boolean restarting = ROLES[i].equals("run coordinator") && node == 98;
             board.accept(new StatusBoard.ActorChanged(new ActorView(
                     path,
                     ROLES[i],
                     node(node),
-                    restarts ? ActorView.State.RESTARTING : ActorView.State.RUNNING,
+                    restarting ? ActorView.State.RESTARTING : ActorView.State.RUNNING,
                     (node * 7 + i) % 5,
-                    restarts ? 2 : 0,
+                    restarting ? 2 : 0,
                     now,
-                    restarts ? "journal timed out" : null,
+                    restarting ? "journal timed out" : null,
                     0,
                     0,
                     0)));
@@ -211,16 +211,16 @@ final class LargeCluster {
         if (number <= 100) {
             state = number % 10 == 3 ? JobState.FAILED : number % 10 == 6 ? JobState.STOPPED : JobState.SUCCEEDED;
             reason = state == JobState.FAILED
-                    ? FAILED[number / 10 % FAILED.length]
+                    ? FAILURE_REASONS[number / 10 % FAILURE_REASONS.length]
                     : state == JobState.STOPPED ? "stopped on request" : "";
         } else if (number <= 120) {
             state = number == 107 ? JobState.STARTING : JobState.RUNNING;
             reason = number == 107 ? "waits for workers: 6 of the cluster's 1000 slots are ready, it needs 8" : "";
         } else {
             state = JobState.QUEUED;
-            reason = QUEUED[number % QUEUED.length];
+            reason = QUEUE_REASONS[number % QUEUE_REASONS.length];
         }
-        boolean runs = state == JobState.RUNNING;
+        boolean running = state == JobState.RUNNING;
         boolean trains = !List.of("eval", "prepare", "pipeline").contains(kind);
         // Jobs that ended more than a day ago raise no alert.
         long changed = number <= 100 ? now - (148 - number) * HOUR : now - (201 - number) * 60_000L;
@@ -233,14 +233,14 @@ final class LargeCluster {
                 number % 6,
                 state == JobState.QUEUED || number == 107 ? 0 : trains ? 40_000 + step : 12,
                 trains ? 100_000 : 40,
-                runs && trains ? 2.0 + number / 1000.0 : null,
-                runs && trains ? 1_000_000.0 + number : null,
-                runs ? 7 : 0,
-                number == 101 ? 512 : runs && trains ? 8 : 0,
+                running && trains ? 2.0 + number / 1000.0 : null,
+                running && trains ? 1_000_000.0 + number : null,
+                running ? 7 : 0,
+                number == 101 ? 512 : running && trains ? 8 : 0,
                 dir + "/" + id,
                 changed - HOUR,
                 changed,
-                runs && kind.equals("prepare")
+                running && kind.equals("prepare")
                         ? new JobView.Cleaning(5_000_000_000L, 40_000_000_000L, 900_000, 610_000, 3, 5400.0)
                         : null,
                 null,

@@ -34,33 +34,33 @@ import org.steelworks.ops.node.status.StatusBoard;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LargeClusterTest {
-    private static final Path PICTURES = Path.of("target", "pictures");
+    private static final Path SCREENSHOTS = Path.of("target", "pictures");
     /** The promised limit for the first paint. Two otherwise idle cores need about half of it. */
     private static final double PAINTED_WITHIN_MS = 1_000;
     /**
      * Timings are retried because the server, the browser and other tests share two cores. A slow page fails every
      * attempt.
      */
-    private static final int OPENINGS = 5;
+    private static final int MAX_ATTEMPTS = 5;
 
     private static final int MAX_BYTES = 300 * 1024;
     private static final int MAX_ROWS = 25;
     /** A lost worker shows within two seconds, whatever else changes. */
     private static final double SHOWN_WITHIN_MS = 2_000;
 
-    private static final double BUSY_MS = 20_000;
-    private static final LocatorAssertions.ContainsTextOptions PATIENT =
-            new LocatorAssertions.ContainsTextOptions().setTimeout(BUSY_MS);
+    private static final double LONG_TIMEOUT_MS = 20_000;
+    private static final LocatorAssertions.ContainsTextOptions LONG_TIMEOUT =
+            new LocatorAssertions.ContainsTextOptions().setTimeout(LONG_TIMEOUT_MS);
 
     /**
      * A clock that starts five minutes slow, so that the stuck job has already waited that long when the tests begin.
      */
     private static final class LateClock extends Clock {
-        private volatile Duration late = Duration.ofMinutes(5);
+        private volatile Duration lag = Duration.ofMinutes(5);
 
         @Override
         public Instant instant() {
-            return Instant.now().minus(late);
+            return Instant.now().minus(lag);
         }
 
         @Override
@@ -86,13 +86,13 @@ class LargeClusterTest {
         server = new RunningServer(folder, clock);
         cluster = new LargeCluster(server.board::tell, folder.toString());
         cluster.writeMetrics();
-        cluster.tellAll();
+        cluster.reportAll();
         StatusBoard.source(server.board, server.system())
                 .snapshot()
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
-        clock.late = Duration.ZERO;
-        cluster.readMachines();
+        clock.lag = Duration.ZERO;
+        cluster.reportMachines();
         cluster.step(2);
         page = browser.visit("en-GB", 1280, 900).page();
         page.onDialog(Dialog::dismiss);
@@ -123,9 +123,9 @@ class LargeClusterTest {
         return ((Number) painted).doubleValue();
     }
 
-    private void picture(String name) {
+    private void screenshot(String name) {
         page.screenshot(new Page.ScreenshotOptions()
-                .setPath(PICTURES.resolve("large-" + name + ".png"))
+                .setPath(SCREENSHOTS.resolve("large-" + name + ".png"))
                 .setFullPage(true));
     }
 
@@ -134,13 +134,13 @@ class LargeClusterTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/", "/ui/cluster", "/ui/runs/" + LargeCluster.LARGEST, "/ui/runs/" + LargeCluster.WAITS})
-    void shouldPaintWithinASecondWithTheOneThingThatNeedsAPersonOnTopAndNoTableWithoutPages(String path) {
+    @ValueSource(strings = {"/", "/ui/cluster", "/ui/runs/" + LargeCluster.LARGEST_JOB, "/ui/runs/" + LargeCluster.STUCK_JOB})
+    void shouldPaintWithinASecondWithTheAlertOnTopAndPaginatedTables(String path) {
         List<Double> painted = new ArrayList<>();
         do {
             open(path);
             painted.add(paintedMs());
-        } while (painted.get(painted.size() - 1) >= PAINTED_WITHIN_MS && painted.size() < OPENINGS);
+        } while (painted.get(painted.size() - 1) >= PAINTED_WITHIN_MS && painted.size() < MAX_ATTEMPTS);
 
         assertThat(painted).as("first paints, ms").last().satisfies(ms -> assertThat(ms)
                 .isLessThan(PAINTED_WITHIN_MS));
@@ -150,12 +150,12 @@ class LargeClusterTest {
             assertThat(table.locator("tr").count()).isLessThanOrEqualTo(MAX_ROWS);
         }
         String name = path.replaceAll("\\W+", "-");
-        picture("at" + name);
+        screenshot("at" + name);
         page.setViewportSize(390, 844);
-        picture("at" + name + "-phone");
+        screenshot("at" + name + "-phone");
         assertThat(((Number) page.evaluate("document.documentElement.scrollWidth")).intValue())
                 .isLessThanOrEqualTo(390);
-        if (!path.endsWith(LargeCluster.LARGEST)) {
+        if (!path.endsWith(LargeCluster.LARGEST_JOB)) {
             assertThat(page.locator(".alarm:visible")).hasCount(1);
             Locator alarm = page.locator(".alarm:visible");
             assertThat(alarm).containsText("Job sft-0107 is making no progress");
@@ -166,7 +166,7 @@ class LargeClusterTest {
     }
 
     @Test
-    void shouldShowWhatNeedsALookFirstAndLeadToAllOthers() {
+    void shouldListProblemsFirstAndLinkToTheOtherRows() {
         open("/");
         assertThat(page.locator("#tiles")).containsText("959 / 1\u202f000");
         assertThat(row("workers", 0)).containsText("node-097/w3");
@@ -202,29 +202,29 @@ class LargeClusterTest {
         Locator button = row("workers", 3).locator("button");
         button.scrollIntoViewIfNeeded();
         String worker = row("workers", 3).locator("th").innerText();
-        List<String> asked = new ArrayList<>();
-        page.onDialog(dialog -> asked.add(dialog.message()));
+        List<String> dialogs = new ArrayList<>();
+        page.onDialog(dialog -> dialogs.add(dialog.message()));
         button.hover();
         page.mouse().down();
         cluster.step(77);
-        assertThat(step).hasText("40\u202f077", new LocatorAssertions.HasTextOptions().setTimeout(BUSY_MS));
+        assertThat(step).hasText("40\u202f077", new LocatorAssertions.HasTextOptions().setTimeout(LONG_TIMEOUT_MS));
         page.mouse().up();
-        assertThat(asked).singleElement().satisfies(question -> assertThat(question)
+        assertThat(dialogs).singleElement().satisfies(question -> assertThat(question)
                 .contains(worker));
 
         for (int next = 78; next < 98; next++) {
             cluster.step(next);
         }
-        List<Double> shown = new ArrayList<>();
+        List<Double> latenciesMs = new ArrayList<>();
         do {
             long lostNs = System.nanoTime();
             cluster.lose(50, 5);
-            assertThat(page.locator(".contents")).containsText("2 to look at", PATIENT);
-            shown.add((System.nanoTime() - lostNs) / 1e6);
+            assertThat(page.locator(".contents")).containsText("2 to look at", LONG_TIMEOUT);
+            latenciesMs.add((System.nanoTime() - lostNs) / 1e6);
             cluster.step(98);
-            assertThat(page.locator(".contents")).not().containsText("2 to look at", PATIENT);
-        } while (shown.get(shown.size() - 1) >= SHOWN_WITHIN_MS && shown.size() < OPENINGS);
-        assertThat(shown).as("lost workers shown after, ms").last().satisfies(ms -> assertThat(ms)
+            assertThat(page.locator(".contents")).not().containsText("2 to look at", LONG_TIMEOUT);
+        } while (latenciesMs.get(latenciesMs.size() - 1) >= SHOWN_WITHIN_MS && latenciesMs.size() < MAX_ATTEMPTS);
+        assertThat(latenciesMs).as("lost workers shown after, ms").last().satisfies(ms -> assertThat(ms)
                 .isLessThan(SHOWN_WITHIN_MS));
         assertThat(page.locator("#link.on")).isVisible();
     }

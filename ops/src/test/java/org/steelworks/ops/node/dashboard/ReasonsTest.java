@@ -23,7 +23,7 @@ class ReasonsTest {
         Object[] arguments = {"@0", "@1", "@2", "@3", "@4", "@5"};
         for (ReasonCode code : EnumSet.complementOf(EnumSet.of(ReasonCode.TEXT, ReasonCode.LIST, ReasonCode.NAMED))) {
             String english = code.of(arguments).english();
-            String chinese = Language.ZH.say(code.of(arguments));
+            String chinese = Language.ZH.translate(code.of(arguments));
             assertThat(chinese).as(code.key()).containsPattern("\\p{IsHan}").doesNotContain("{");
             for (Object argument : arguments) {
                 assertThat(chinese.contains(argument.toString()))
@@ -34,7 +34,7 @@ class ReasonsTest {
     }
 
     @Test
-    void shouldShowTheCauseAndKeepInternalsBehindAToggle() {
+    void shouldShowTheCauseAndCollapseTheDetails() {
         assertThat(new Words(Language.EN).reason(GENERATION))
                 .isEqualTo(
                         "node-1/w1 was lost: no heartbeat for 4 s<details class=\"internals\"><summary>Details</summary>"
@@ -45,7 +45,7 @@ class ReasonsTest {
     }
 
     @Test
-    void shouldKeepTextAsText() {
+    void shouldEscapePlainText() {
         assertThat(new Words(Language.ZH).reason(Reason.plain("<b>odd</b>")))
                 .isEqualTo("<span lang=\"en\">&lt;b&gt;odd&lt;/b&gt;</span>");
         assertThat(new Words(Language.EN).reason(ReasonCode.RUN_FAILS.of("<b>{0} $1</b>")))

@@ -35,7 +35,7 @@ public final class SavedAnswers {
             throws IOException {
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < verdicts.length(); i++) {
-            boolean right = verdicts.charAt(i) == '+';
+            boolean correct = verdicts.charAt(i) == '+';
             ObjectNode line = JSON.createObjectNode().put("doc_id", i).put("doc_hash", task + i);
             line.putObject("doc")
                     .put("Question", "第 " + i + " 题：<script>alert(1)</script> & “水”的化学式？")
@@ -44,8 +44,8 @@ public final class SavedAnswers {
                     .put("C", "氧气")
                     .put("D", "<b>salt</b>")
                     .put("Answer", "A");
-            line.put("target", "A").putArray("resps").addArray().add("I think so. ".repeat(right ? 2 : 60));
-            line.put("prediction", right ? "A" : "D").put("rule", "only letter").put("acc", right ? 1.0 : 0.0);
+            line.put("target", "A").putArray("resps").addArray().add("I think so. ".repeat(correct ? 2 : 60));
+            line.put("prediction", correct ? "A" : "D").put("rule", "only letter").put("acc", correct ? 1.0 : 0.0);
             lines.append(line).append('\n');
         }
         Files.writeString(folder.resolve("samples_" + task + "_" + TIME + ".jsonl"), lines);

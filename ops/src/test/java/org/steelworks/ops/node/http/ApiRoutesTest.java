@@ -66,7 +66,7 @@ class ApiRoutesTest {
                 .put("name", "first"));
     }
 
-    private RunRequest running() throws Exception {
+    private RunRequest startRun() throws Exception {
         server.post("/api/v1/jobs", submitBody());
         server.scheduler.tell(new JobScheduler.WorkersCounted(2));
         return server.nextRun();
@@ -120,8 +120,8 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldResumeInANewChapterWhereThatIsAskedFor() throws Exception {
-        running().replyTo().tell(new RunUpdate.Failed(6, "the workers compute differently"));
+    void shouldResumeInANewChapterOnRequest() throws Exception {
+        startRun().replyTo().tell(new RunUpdate.Failed(6, "the workers compute differently"));
         awaitState("failed");
         assertThat(server.post("/api/v1/jobs/pretrain-0001/resume", "{\"new_chapter\": 1}")
                         .statusCode())
@@ -135,7 +135,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongWithWeights() throws Exception {
+    void shouldExplainInvalidWeights() throws Exception {
         for (String body : List.of("{}", "{\"weights\": [1, 2]}", "{\"weights\": {}}")) {
             HttpResponse<String> none = server.post("/api/v1/jobs/pretrain-0001/mixture", body);
             assertThat(none.statusCode()).isEqualTo(400);
@@ -180,7 +180,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldRefuseWhatIsMalformedTooLargeUnknownOrWalksThroughFolders() throws Exception {
+    void shouldRejectMalformedOversizedUnknownAndPathTraversalRequests() throws Exception {
         assertThat(server.post("/api/v1/jobs", "{").statusCode()).isEqualTo(400);
         assertThat(server.post("/api/v1/jobs", "[]").statusCode()).isEqualTo(400);
         assertThat(server.post("/api/v1/jobs", "{\"recipe\": \"relative.yaml\"}")
@@ -218,14 +218,14 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldLetEachRoleDoWhatItMayAndNoMore() throws Exception {
+    void shouldEnforceRolesOnModifyingRoutes() throws Exception {
         List<Endpoint> writes = server.router.endpoints().stream()
                 .filter(endpoint -> !endpoint.method().equals("GET") && endpoint.role() != null)
                 .toList();
         assertThat(writes).hasSizeGreaterThan(10);
         for (Role role : Role.values()) {
             String token = server.tokens
-                    .make(new JobOwner("t-" + role.word(), 0, 0), role, null, "test")
+                    .create(new JobOwner("t-" + role.word(), 0, 0), role, null, "test")
                     .token();
             assertThat(status("GET", "/api/v1/status", token)).isEqualTo(200);
             for (Endpoint write : writes) {
@@ -251,7 +251,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldTakeThePageCookieForReadingOnly() throws Exception {
+    void shouldAcceptTheCookieOnlyForReads() throws Exception {
         String cookie = Router.COOKIE + "=" + server.tokens.cookieFor(server.admin);
 
         assertThat(server.send(server.request("/api/v1/status").header("Cookie", cookie))
@@ -276,7 +276,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldGiveStatusAsTheContractHasIt() throws Exception {
+    void shouldKeepTheStatusJsonContract() throws Exception {
         server.board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(
                 new ClusterView.Member("pekko://steel@127.0.0.1:1", "node-1", List.of("control"), "up", true)))));
         server.board.tell(new StatusBoard.WorkerChanged(new WorkerView(
@@ -292,7 +292,7 @@ class ApiRoutesTest {
                 Reason.plain("exit 137"),
                 1,
                 0)));
-        running();
+        startRun();
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> json(server.get("/api/v1/status")).path("jobs").size() == 1);
 
@@ -311,7 +311,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldSayWhatEachMachineRuns() throws Exception {
+    void shouldReportEachNodesBuildAndClock() throws Exception {
         server.board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(
                 new ClusterView.Member("pekko://steel@a:1", "node-1", List.of("control"), "up", true),
                 new ClusterView.Member("pekko://steel@b:1", "gpu-2", List.of("gpu"), "up", true)))));
@@ -346,7 +346,7 @@ class ApiRoutesTest {
                 0)));
 
         JsonNode status =
-                server.until("/api/v1/status", answer -> answer.path("nodes").size() == 2);
+                server.pollUntil("/api/v1/status", answer -> answer.path("nodes").size() == 2);
 
         JsonNode other = status.at("/nodes/0");
         assertThat(other.path("name").asText()).isEqualTo("gpu-2");
@@ -359,7 +359,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldStreamChangesAndGoOnBehindTheLastOneSeen() throws Exception {
+    void shouldStreamChangesAndResumeAfterTheLastEventId() throws Exception {
         long start = System.nanoTime();
         HttpResponse<InputStream> stream = stream("/api/v1/events", null);
         try (BufferedReader in = reader(stream)) {
@@ -433,8 +433,8 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldReadAndFollowLogsByByteOffsetWithoutLossOrDouble() throws Exception {
-        RunRequest run = running();
+    void shouldFollowLogsByOffsetWithoutGapsOrDuplicates() throws Exception {
+        RunRequest run = startRun();
         Path log = run.dir().resolve("run.log");
         Files.createDirectories(run.dir());
         Files.writeString(log, "first\n第二行\nhalf");
@@ -463,7 +463,7 @@ class ApiRoutesTest {
 
     @Test
     void shouldGiveMetricsAndEventsOfARun() throws Exception {
-        RunRequest run = running();
+        RunRequest run = startRun();
         Files.createDirectories(run.dir());
         Files.writeString(
                 run.dir().resolve("metrics.jsonl"),
@@ -495,7 +495,7 @@ class ApiRoutesTest {
                 .forEach(endpoint -> served.add(endpoint.method() + " " + endpoint.template()));
         assertThat(served).isEqualTo(described);
 
-        running();
+        startRun();
         for (String route : described) {
             String method = route.substring(0, route.indexOf(' '));
             String path = route.substring(route.indexOf(' ') + 1);
@@ -512,7 +512,7 @@ class ApiRoutesTest {
                     .as(status + " of " + route)
                     .isTrue();
             Endpoint endpoint = server.router.endpoints().stream()
-                    .filter(one -> one.template().equals(path) && one.method().equals(method))
+                    .filter(candidate -> candidate.template().equals(path) && candidate.method().equals(method))
                     .findFirst()
                     .orElseThrow();
             assertThat(operation.path("x-role").asText(null))
@@ -563,18 +563,18 @@ class ApiRoutesTest {
                 .header("Authorization", "Bearer " + server.admin)
                 .header("Idempotency-Key", "k1")
                 .POST(HttpRequest.BodyPublishers.ofString(submitBody()));
-        server.found = new RecipeCheck.Found(List.of("recipe:3: data.train[0].path: there is no /数据"), List.of());
+        server.recipeCheckResult = new RecipeCheck.Found(List.of("recipe:3: data.train[0].path: there is no /数据"), List.of());
         HttpResponse<String> refused = server.send(submit);
         assertThat(refused.statusCode()).isEqualTo(422);
         assertThat(json(refused).path("detail").asText()).contains("there is no /数据");
         assertThat(json(server.get("/api/v1/jobs")).path("jobs")).isEmpty();
 
-        server.found = new RecipeCheck.Found(List.of(), List.of("data.train[0].path: there is no /x on node-1"));
+        server.recipeCheckResult = new RecipeCheck.Found(List.of(), List.of("data.train[0].path: there is no /x on node-1"));
         HttpResponse<String> accepted = server.send(submit);
         assertThat(accepted.statusCode()).isEqualTo(202);
         assertThat(json(accepted).at("/unchecked/0").asText()).contains("/x");
 
-        server.found = new RecipeCheck.Found(List.of("there is no /x"), List.of());
+        server.recipeCheckResult = new RecipeCheck.Found(List.of("there is no /x"), List.of());
         HttpResponse<String> repeated = server.send(submit);
         assertThat(repeated.statusCode()).isEqualTo(200);
         assertThat(json(repeated).path("id").asText()).isEqualTo("pretrain-0001");

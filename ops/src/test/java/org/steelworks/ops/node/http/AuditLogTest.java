@@ -21,7 +21,7 @@ class AuditLogTest {
     private final Clock clock = Clock.fixed(Instant.parse("2026-01-02T03:04:05Z"), ZoneOffset.UTC);
 
     @Test
-    void itSaysWhoAskedForWhat() throws IOException {
+    void shouldRecordTheCallerAndRequest() throws IOException {
         try (AuditLog log = new AuditLog(folder, clock)) {
             log.add(
                     new Tokens.Principal("night \"shift\"", Role.OPERATOR, null),
@@ -44,7 +44,7 @@ class AuditLogTest {
     }
 
     @Test
-    void largeFilesMakeRoomForNewOnes() throws IOException {
+    void shouldRotateLargeFiles() throws IOException {
         try (AuditLog log = new AuditLog(folder, clock, 1000)) {
             for (int i = 0; i < 200; i++) {
                 log.add(null, "POST", "/api/v1/jobs", 202, "r-" + i);

@@ -53,7 +53,7 @@ class ConfinementTest {
         cluster.submit(ada, "kind: pipeline\nstages: [" + readable + "]")
                 .is(422)
                 .quotesNothing();
-        cluster.submit(ada, cleaning(readable)).is(422).quotesNothing();
+        cluster.submit(ada, prepareRecipe(readable)).is(422).quotesNothing();
 
         cluster.submit(ada, write(root.resolve("good.yaml"), cluster.sft("rows.jsonl")))
                 .is(202);
@@ -78,7 +78,7 @@ class ConfinementTest {
     }
 
     @Test
-    void shouldKeepSecretsClosedInsideARoot() throws Exception {
+    void shouldDenySecretsInsideARoot() throws Exception {
         for (String name :
                 List.of("node/marker", "hf/token", "hf/hub/marker", "certs/a.join", "certs/authority.password")) {
             Path file = write(root.resolve(name), MARKER);
@@ -107,7 +107,7 @@ class ConfinementTest {
 
     @Test
     void shouldOpenAJobsResultsToItsOwnTokenOnly() throws Exception {
-        Tokens.Made first = cluster.server.tokens.make(new JobOwner("bob", 0, 0), Role.SUBMITTER, null, "test");
+        Tokens.Made first = cluster.server.tokens.create(new JobOwner("bob", 0, 0), Role.SUBMITTER, null, "test");
         Path results = Path.of(cluster.submit(first.token(), allowed).is(202).text("dir"));
         String next = cluster.sft(write(results.resolve("kept.jsonl"), MARKER));
 
@@ -134,14 +134,14 @@ class ConfinementTest {
                         .resolve("new"))) {
             cluster.submit(ada, allowed, "dir", dir).forbidden("write-roots");
         }
-        Path own = cluster.scratch.resolve("own");
+        Path ownFolder = cluster.scratch.resolve("own");
         String elsewhere = allowed + "checkpoint: {dir: " + others.resolve("checkpoints") + "}";
-        cluster.submit(ada, elsewhere, "dir", own).forbidden("write-roots");
-        String id = cluster.submit(ada, allowed, "dir", own).is(202).text("id");
+        cluster.submit(ada, elsewhere, "dir", ownFolder).forbidden("write-roots");
+        String id = cluster.submit(ada, allowed, "dir", ownFolder).is(202).text("id");
 
-        write(own.resolve("ledger.jsonl"), "");
+        write(ownFolder.resolve("ledger.jsonl"), "");
         cluster.post(admin, "/api/v1/jobs/" + id + "/stop", Map.of()).is(202);
-        cluster.submit(ada, allowed, "dir", own).is(202);
+        cluster.submit(ada, allowed, "dir", ownFolder).is(202);
     }
 
     @Test
@@ -210,15 +210,15 @@ class ConfinementTest {
     void shouldConfineTheModelsOfCleaningOperators() throws Exception {
         String operators = "process:\n  - perplexity_filter: {kenlm_model: %s}\n";
         Path file = root.resolve("cleaning/operators.yaml");
-        cluster.submit(ada, cleaning(write(file, operators.formatted("zh.arpa"))))
+        cluster.submit(ada, prepareRecipe(write(file, operators.formatted("zh.arpa"))))
                 .is(202);
-        cluster.submit(ada, cleaning(write(file, operators.formatted("../../outside/marker"))))
+        cluster.submit(ada, prepareRecipe(write(file, operators.formatted("../../outside/marker"))))
                 .forbidden("read-roots");
 
         Files.createSymbolicLink(file.resolveSibling("models"), cluster.outside);
-        cluster.submit(ada, cleaning(write(file, operators.formatted("zh.arpa"))))
+        cluster.submit(ada, prepareRecipe(write(file, operators.formatted("zh.arpa"))))
                 .forbidden("read-roots");
-        cluster.submit(ada, cleaning(file.resolveSibling("written-later.yaml"))).is(422);
+        cluster.submit(ada, prepareRecipe(file.resolveSibling("written-later.yaml"))).is(422);
     }
 
     @Test
@@ -236,11 +236,11 @@ class ConfinementTest {
         write(recipe, allowed);
         Path model = root.resolve("model");
         String rows = "{\"start\": \"%s\", \"tokenizer\": \"%s\", \"rows\": {\"train\": [{\"folder\": \"%s\"}]}}";
-        for (String made : List.of(
+        for (String rowsJson : List.of(
                 rows.formatted(cluster.outside, model, "0"),
                 rows.formatted(model, cluster.outside, "0"),
                 rows.formatted(model, model, cluster.outside))) {
-            write(run.resolve("examples/rows.json"), made);
+            write(run.resolve("examples/rows.json"), rowsJson);
             cluster.submit(ada, verify).forbidden("read-roots");
         }
         write(run.resolve("examples/rows.json"), rows.formatted(model, model, "0"));
@@ -271,7 +271,7 @@ class ConfinementTest {
     @Test
     void shouldTellARunWhetherItsTokenIsConfined() throws Exception {
         for (Role role : List.of(Role.SUBMITTER, Role.OPERATOR, Role.ADMIN)) {
-            String id = cluster.submit(cluster.token(role), cleaning("steel-text"), "priority", MAX_PRIORITY)
+            String id = cluster.submit(cluster.token(role), prepareRecipe("steel-text"), "priority", MAX_PRIORITY)
                     .is(202)
                     .text("id");
             RunRequest run = cluster.server.nextRun();
@@ -282,7 +282,7 @@ class ConfinementTest {
         }
     }
 
-    private static String cleaning(Object operators) {
+    private static String prepareRecipe(Object operators) {
         return "kind: prepare\nprepare: {in: [" + root.resolve("model") + "], recipe: " + operators + "}";
     }
 

@@ -61,7 +61,7 @@ class DataRoutesTest {
         return server.client().sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
     }
 
-    private RunCommand.AddData asked() throws InterruptedException {
+    private RunCommand.AddData nextCommand() throws InterruptedException {
         return (RunCommand.AddData) server.commands.poll(20, TimeUnit.SECONDS);
     }
 
@@ -70,35 +70,35 @@ class DataRoutesTest {
     }
 
     @Test
-    void shouldTellAtOnceWhereToAskForTheEnd() throws Exception {
-        HttpResponse<String> begun = add("respond-async").get(20, TimeUnit.SECONDS);
-        assertThat(begun.statusCode()).isEqualTo(202);
-        assertThat(json(begun).path("state").asText()).isEqualTo("working");
-        String place = begun.headers().firstValue("Location").orElseThrow();
-        assertThat(json(server.get(place)).path("state").asText()).isEqualTo("working");
+    void shouldReturnAPollingUrlImmediately() throws Exception {
+        HttpResponse<String> accepted = add("respond-async").get(20, TimeUnit.SECONDS);
+        assertThat(accepted.statusCode()).isEqualTo(202);
+        assertThat(json(accepted).path("state").asText()).isEqualTo("working");
+        String location = accepted.headers().firstValue("Location").orElseThrow();
+        assertThat(json(server.get(location)).path("state").asText()).isEqualTo("working");
 
-        RunCommand.AddData asked = asked();
-        assertThat(asked.paths()).containsExactly("/数据/more");
-        asked.replyTo().tell(ADDED);
+        RunCommand.AddData command = nextCommand();
+        assertThat(command.paths()).containsExactly("/数据/more");
+        command.replyTo().tell(ADDED);
         JsonNode done =
-                server.until(place, change -> !change.path("state").asText().equals("working"));
+                server.pollUntil(location, change -> !change.path("state").asText().equals("working"));
         assertThat(done.at("/result/shards").asInt()).isEqualTo(3);
         assertThat(done.at("/result/blocks").asInt()).isEqualTo(40);
 
-        CompletableFuture<HttpResponse<String>> waits = add("respond-async, wait=20");
-        asked().replyTo().tell(ADDED);
-        assertThat(json(waits.get(20, TimeUnit.SECONDS)).path("shards").asInt())
+        CompletableFuture<HttpResponse<String>> pending = add("respond-async, wait=20");
+        nextCommand().replyTo().tell(ADDED);
+        assertThat(json(pending.get(20, TimeUnit.SECONDS)).path("shards").asInt())
                 .as("ended while it waited")
                 .isEqualTo(3);
     }
 
     @Test
-    void shouldKeepARefusalForWhoAsksForIt() throws Exception {
-        HttpResponse<String> begun = add("respond-async").get(20, TimeUnit.SECONDS);
-        asked().replyTo().tell(REFUSED);
+    void shouldReportARefusalWhenPolled() throws Exception {
+        HttpResponse<String> accepted = add("respond-async").get(20, TimeUnit.SECONDS);
+        nextCommand().replyTo().tell(REFUSED);
 
-        JsonNode end = server.until(
-                begun.headers().firstValue("Location").orElseThrow(),
+        JsonNode end = server.pollUntil(
+                accepted.headers().firstValue("Location").orElseThrow(),
                 change -> !change.path("state").asText().equals("working"));
 
         assertThat(end.path("state").asText()).isEqualTo("refused");
@@ -109,9 +109,9 @@ class DataRoutesTest {
     }
 
     @Test
-    void shouldAnswerOthersAsEverHoweverLongItTakes() throws Exception {
+    void shouldRespondToSynchronousClientsAfterALongWait() throws Exception {
         CompletableFuture<HttpResponse<String>> quick = add(null);
-        asked().replyTo().tell(REFUSED);
+        nextCommand().replyTo().tell(REFUSED);
         assertThat(quick.get(20, TimeUnit.SECONDS).statusCode()).isEqualTo(422);
 
         CompletableFuture<HttpResponse<java.io.InputStream>> slow = server.client()
@@ -121,15 +121,15 @@ class DataRoutesTest {
                                 .POST(HttpRequest.BodyPublishers.ofString("{\"paths\": [\"/more\"]}"))
                                 .build(),
                         HttpResponse.BodyHandlers.ofInputStream());
-        RunCommand.AddData asked = asked();
+        RunCommand.AddData command = nextCommand();
         HttpResponse<java.io.InputStream> head = slow.get(20, TimeUnit.SECONDS);
         assertThat(head.statusCode()).as("told before the end").isEqualTo(202);
-        asked.replyTo().tell(ADDED);
+        command.replyTo().tell(ADDED);
         assertThat(JSON.readTree(head.body()).path("shards").asInt()).isEqualTo(3);
     }
 
     @Test
-    void shouldBreakOffWhereARefusalComesLate() throws Exception {
+    void shouldAbortTheResponseOnALateRefusal() throws Exception {
         CompletableFuture<HttpResponse<java.io.InputStream>> slow = server.client()
                 .sendAsync(
                         server.request(DATA)
@@ -137,9 +137,9 @@ class DataRoutesTest {
                                 .POST(HttpRequest.BodyPublishers.ofString("{\"paths\": [\"/more\"]}"))
                                 .build(),
                         HttpResponse.BodyHandlers.ofInputStream());
-        RunCommand.AddData asked = asked();
+        RunCommand.AddData command = nextCommand();
         HttpResponse<java.io.InputStream> head = slow.get(20, TimeUnit.SECONDS);
-        asked.replyTo().tell(REFUSED);
+        command.replyTo().tell(REFUSED);
 
         assertThatThrownBy(() -> head.body().readAllBytes()).isInstanceOf(IOException.class);
         JsonNode change = json(server.get(head.headers().firstValue("Location").orElseThrow()));

@@ -55,12 +55,12 @@ class HttpSettingsTest {
         Config config = ConfigFactory.parseMap(Map.of("steel.http.tls.host", "10.0.0.1"))
                 .withFallback(ConfigFactory.defaultReference());
 
-        assertThatThrownBy(() -> HttpSettings.outside(config))
+        assertThatThrownBy(() -> HttpSettings.external(config))
                 .hasMessageContaining("steel.http.tls.host is 10.0.0.1 and steel.http.tls.key-store is empty");
-        assertThatThrownBy(() -> HttpSettings.outside(ConfigFactory.parseMap(Map.of("steel.http.tls.host", "127.0.0.1"))
+        assertThatThrownBy(() -> HttpSettings.external(ConfigFactory.parseMap(Map.of("steel.http.tls.host", "127.0.0.1"))
                         .withFallback(ConfigFactory.defaultReference())))
                 .hasMessageContaining("as steel.http.host");
-        assertThat(HttpSettings.outside(ConfigFactory.defaultReference())).isEmpty();
+        assertThat(HttpSettings.external(ConfigFactory.defaultReference())).isEmpty();
     }
 
     @Test

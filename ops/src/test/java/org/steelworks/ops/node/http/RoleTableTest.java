@@ -291,16 +291,16 @@ class RoleTableTest {
 
     private static Answer submit(Role role, Key key, boolean allowed) throws Exception {
         Path dir = cluster.scratch.resolve("job-" + FOLDERS.incrementAndGet());
-        Path place = !allowed ? cluster.outside : key.use() == Use.WRITES ? dir : cluster.scratch;
-        return cluster.submit(cluster.token(role), recipe(key, value(key, place)), "dir", dir);
+        Path folder = !allowed ? cluster.outside : key.use() == Use.WRITES ? dir : cluster.scratch;
+        return cluster.submit(cluster.token(role), recipe(key, value(key, folder)), "dir", dir);
     }
 
     /** A valid value of the key, in a folder. */
-    private static Object value(Key key, Path place) throws Exception {
-        Path path = place.resolve(key.kind() + "-" + key.name());
+    private static Object value(Key key, Path folder) throws Exception {
+        Path path = folder.resolve(key.kind() + "-" + key.name());
         String sft = cluster.sft(cluster.root.resolve("model"));
         return switch (key.use()) {
-            case RUNS -> place.equals(cluster.outside) ? List.of("/usr/bin/env", "reward") : ConfinedServer.REWARD;
+            case RUNS -> folder.equals(cluster.outside) ? List.of("/usr/bin/env", "reward") : ConfinedServer.REWARD;
             case WRITES -> path.toString();
             case READS_FILE ->
                 write(path, key.name().equals("prepare.recipe") ? "process: [clean_email_mapper: {}]" : sft)

@@ -86,7 +86,7 @@ public final class RunningServer implements AutoCloseable {
     public final BlockingQueue<RunCommand> commands = new LinkedBlockingQueue<>();
 
     /** The stubbed result of the recipe check. */
-    volatile RecipeCheck.Found found = new RecipeCheck.Found(List.of(), List.of());
+    volatile RecipeCheck.Found recipeCheckResult = new RecipeCheck.Found(List.of(), List.of());
 
     public final BlockingQueue<RunRequest> runs = new LinkedBlockingQueue<>();
 
@@ -109,10 +109,10 @@ public final class RunningServer implements AutoCloseable {
         this(folder, Clock.systemUTC(), settings, hub);
     }
 
-    private RunningServer(Path folder, Clock boardClock, Config given, HubSettings hub) throws Exception {
+    private RunningServer(Path folder, Clock boardClock, Config overrides, HubSettings hub) throws Exception {
         this.folder = folder;
         Files.writeString(folder.resolve("tiny.json"), "{}");
-        Config root = given.withFallback(ConfigFactory.parseMap(Map.of("steel.http.port", 0)))
+        Config root = overrides.withFallback(ConfigFactory.parseMap(Map.of("steel.http.port", 0)))
                 .withFallback(ConfigFactory.load());
         JobSettings jobs = JobSettings.from(root, folder);
         JournalSchema.ensure(jobs.database());
@@ -147,7 +147,7 @@ public final class RunningServer implements AutoCloseable {
                 curves,
                 folder,
                 tokens,
-                (recipe, name, at, confined) -> found,
+                (recipe, name, at, confined) -> recipeCheckResult,
                 new Access(AccessSettings.from(root, folder, jobs.dir()), hub, ChildTasks.of(kit.system())),
                 uploads);
         List<Endpoint> endpoints = new ArrayList<>(api.endpoints());
@@ -212,14 +212,14 @@ public final class RunningServer implements AutoCloseable {
     }
 
     /** Makes the recipe check report these missing files, so that later submissions are refused. */
-    public void miss(List<String> missing) {
-        found = new RecipeCheck.Found(missing, List.of());
+    public void stubMissingFiles(List<String> missing) {
+        recipeCheckResult = new RecipeCheck.Found(missing, List.of());
     }
 
     /** Polls a path until its JSON response satisfies the predicate, and returns that response. */
-    JsonNode until(String path, Predicate<JsonNode> wanted) {
+    JsonNode pollUntil(String path, Predicate<JsonNode> condition) {
         return await().atMost(Duration.ofSeconds(20))
-                .until(() -> new ObjectMapper().readTree(get(path).body()), wanted);
+                .until(() -> new ObjectMapper().readTree(get(path).body()), condition);
     }
 
     HttpResponse<String> post(String path, String body) throws IOException, InterruptedException {

@@ -22,7 +22,7 @@ import org.steelworks.core.testkit.InterruptAfter;
 @InterruptAfter(60)
 @Faults(64)
 class SlowRequestTest {
-    private static final int PATIENCE_MILLIS = 40_000;
+    private static final int TIMEOUT_MILLIS = 40_000;
 
     @TempDir
     Path folder;
@@ -40,8 +40,8 @@ class SlowRequestTest {
     }
 
     @Test
-    void shouldRefuseABodyThatStopsComing() throws Exception {
-        try (Socket socket = begun("Content-Length: 100")) {
+    void shouldRejectAStalledBody() throws Exception {
+        try (Socket socket = startRequest("Content-Length: 100")) {
             socket.getOutputStream().write('{');
 
             assertThat(server.get("/healthz").statusCode()).isEqualTo(200);
@@ -50,8 +50,8 @@ class SlowRequestTest {
     }
 
     @Test
-    void shouldRefuseABodyWithoutEnd() throws Exception {
-        try (Socket socket = begun("Transfer-Encoding: chunked")) {
+    void shouldRejectAnEndlessBody() throws Exception {
+        try (Socket socket = startRequest("Transfer-Encoding: chunked")) {
             byte[] chunk = ("1000\r\n" + " ".repeat(0x1000) + "\r\n").getBytes(US_ASCII);
             OutputStream out = socket.getOutputStream();
             for (int sent = 0; sent <= 1 << 20; sent += 0x1000) {
@@ -74,9 +74,9 @@ class SlowRequestTest {
                 .readTree(server.post("/api/v1/uploads", files).body())
                 .path("id")
                 .asText();
-        try (Socket upload = begun("PUT /api/v1/uploads/" + id + "/files/" + hash, "Content-Length: 3")) {
+        try (Socket upload = startRequest("PUT /api/v1/uploads/" + id + "/files/" + hash, "Content-Length: 3")) {
             upload.getOutputStream().write('a');
-            try (Socket later = begun("Content-Length: 100")) {
+            try (Socket later = startRequest("Content-Length: 100")) {
                 assertThat(status(later)).isEqualTo("408");
             }
             upload.getOutputStream().write("bc".getBytes(US_ASCII));
@@ -86,17 +86,17 @@ class SlowRequestTest {
         assertThat(server.post("/api/v1/uploads", files).body()).contains("\"complete\":true");
     }
 
-    private Socket begun(String length) throws IOException {
-        return begun("POST /api/v1/jobs", length);
+    private Socket startRequest(String lengthHeader) throws IOException {
+        return startRequest("POST /api/v1/jobs", lengthHeader);
     }
 
-    private Socket begun(String request, String length) throws IOException {
+    private Socket startRequest(String request, String lengthHeader) throws IOException {
         URI address = URI.create(server.url());
         Socket socket = new Socket(address.getHost(), address.getPort());
-        socket.setSoTimeout(PATIENCE_MILLIS);
+        socket.setSoTimeout(TIMEOUT_MILLIS);
         socket.getOutputStream()
                 .write((request + " HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + server.admin + "\r\n"
-                                + length + "\r\n\r\n")
+                                + lengthHeader + "\r\n\r\n")
                         .getBytes(US_ASCII));
         return socket;
     }

@@ -34,7 +34,7 @@ class TokensTest {
     void shouldKeepTokensAndCookiesOverARestart() throws Exception {
         Tokens first = open(0);
         String admin = Files.readString(first.tokenFile()).strip();
-        String viewer = first.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
+        String viewer = first.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
                 .token();
         String cookie = first.cookieFor(viewer);
 
@@ -49,19 +49,19 @@ class TokensTest {
     }
 
     @Test
-    void shouldEndTokensAtTheirTimeAndWhenRevoked() throws Exception {
-        Tokens.Made bob = open(1000).make(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofSeconds(2), "admin");
+    void shouldRejectExpiredAndRevokedTokens() throws Exception {
+        Tokens.Made bob = open(1000).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofSeconds(2), "admin");
 
         assertThat(open(63_000).byToken(bob.token()))
                 .as("a minute for clocks that differ")
                 .isPresent();
         assertThat(open(63_001).byToken(bob.token())).isEmpty();
-        assertThatThrownBy(() -> open(1000).make(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
+        assertThatThrownBy(() -> open(1000).create(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
                 .hasMessageContaining("a token named 'bob' already exists");
         open(1000).revoke(bob.entry().id());
         assertThat(open(1000).byToken(bob.token())).isEmpty();
         String next = open(1000)
-                .make(new JobOwner("bob", 0, 0), Role.OPERATOR, null, "admin")
+                .create(new JobOwner("bob", 0, 0), Role.OPERATOR, null, "admin")
                 .token();
         assertThat(open(1000).byToken(next)).isPresent();
     }
@@ -69,11 +69,11 @@ class TokensTest {
     @Test
     @Faults(61)
     void shouldKnowATokenAgainOnceAClockThatJumpedIsPutRight() throws Exception {
-        Tokens.Made bob = open(0).make(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofMinutes(30), "admin");
+        Tokens.Made bob = open(0).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofMinutes(30), "admin");
 
         Tokens ahead = open(Duration.ofHours(1).toMillis());
         assertThat(ahead.byToken(bob.token())).isEmpty();
-        ahead.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
+        ahead.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
 
         assertThat(open(5000).byToken(bob.token())).isPresent();
     }
@@ -85,13 +85,13 @@ class TokensTest {
 
         assertThatThrownBy(() -> tokens.revoke(first)).hasMessageContaining("the last admin token");
         assertThatThrownBy(() -> tokens.revoke("none")).hasMessageContaining("there is no token none");
-        tokens.make(new JobOwner("second", 0, 0), Role.ADMIN, null, "admin");
+        tokens.create(new JobOwner("second", 0, 0), Role.ADMIN, null, "admin");
         tokens.revoke(first);
         assertThat(tokens.valid()).extracting(TokenEntry::name).containsExactly("second");
     }
 
     /** Opens a token file in the format of releases without shared tokens. */
-    private Tokens released(String node, Clock clock) throws Exception {
+    private Tokens openLegacyFile(String node, Clock clock) throws Exception {
         Path dir = Files.createDirectories(folder.resolve(node));
         Files.writeString(
                 dir.resolve("tokens.json"),
@@ -109,48 +109,48 @@ class TokensTest {
     }
 
     @Test
-    void shouldShareTokensThroughTheDatabaseAndGoOnWithoutIt() throws Exception {
+    void shouldShareTokensThroughTheDatabaseAndSurviveItsOutage() throws Exception {
         // An in-memory database exists only while a connection to it is open.
         String url = "jdbc:h2:mem:" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
         TokenDatabase database =
                 new TokenDatabase(new JobSettings.Database(JobSettings.Database.Kind.H2, url, "", "", 1), true);
         Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
-        Tokens one = released("one", clock);
-        Tokens two = released("two", clock);
+        Tokens firstNode = openLegacyFile("one", clock);
+        Tokens secondNode = openLegacyFile("two", clock);
         String eve;
         try (Connection open = DriverManager.getConnection(url)) {
-            for (Tokens tokens : List.of(one, two)) {
-                tokens.keepIn(database);
-                tokens.agree("node");
+            for (Tokens tokens : List.of(firstNode, secondNode)) {
+                tokens.attachDatabase(database);
+                tokens.sync("node");
             }
-            one.agree("node");
-            assertThat(one.byToken("steel_two"))
+            firstNode.sync("node");
+            assertThat(firstNode.byToken("steel_two"))
                     .get()
                     .extracting("name", "role")
                     .containsExactly("admin", Role.ADMIN);
-            assertThat(two.byToken("steel_one")).isPresent();
-            assertThat(two.byCookie(one.cookieFor("steel_one"))).isPresent();
+            assertThat(secondNode.byToken("steel_one")).isPresent();
+            assertThat(secondNode.byCookie(firstNode.cookieFor("steel_one"))).isPresent();
 
-            Tokens.Made made = one.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
-            eve = made.token();
-            two.agree("node");
-            assertThat(two.byToken(eve)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
-            two.revoke(made.entry().id());
-            assertThat(one.byToken(eve)).as("one has not asked since").isPresent();
-            one.agree("node");
-            assertThat(one.byToken(eve))
+            Tokens.Made issued = firstNode.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
+            eve = issued.token();
+            secondNode.sync("node");
+            assertThat(secondNode.byToken(eve)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
+            secondNode.revoke(issued.entry().id());
+            assertThat(firstNode.byToken(eve)).as("one has not asked since").isPresent();
+            firstNode.sync("node");
+            assertThat(firstNode.byToken(eve))
                     .as("what one still has in its file does not bring it back")
                     .isEmpty();
 
-            eve = two.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
+            eve = secondNode.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
                     .token();
-            one.agree("node");
+            firstNode.sync("node");
             open.createStatement().execute("ALTER TABLE steel_tokens RENAME TO gone");
-            one.agree("node");
-            assertThat(one.byToken(eve)).as("known while the database is away").isPresent();
-            assertThatThrownBy(() -> one.make(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
+            firstNode.sync("node");
+            assertThat(firstNode.byToken(eve)).as("known while the database is away").isPresent();
+            assertThatThrownBy(() -> firstNode.create(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
                     .hasMessageContaining("the job and token database does not answer");
-            assertThat(one.valid()).extracting(TokenEntry::name).doesNotContain("bob");
+            assertThat(firstNode.valid()).extracting(TokenEntry::name).doesNotContain("bob");
         }
         assertThat(Tokens.open(folder.resolve("one"), clock, new SecureRandom()).byToken(eve))
                 .as("known after a restart without the database")
@@ -158,7 +158,7 @@ class TokensTest {
     }
 
     @Test
-    void shouldAddWhatATableOfAnEarlierReleaseLacks() throws Exception {
+    void shouldMigrateTheTableOfAnEarlierRelease() throws Exception {
         String url = "jdbc:h2:mem:old-" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
         Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
         try (Connection open = DriverManager.getConnection(url)) {
@@ -172,22 +172,22 @@ class TokensTest {
             open.createStatement()
                     .execute("INSERT INTO steel_tokens VALUES ('" + sha256("steel_old")
                             + "', 'old', 'VIEWER', 9223372036854775807, 1, 'admin', NULL)");
-            Tokens one = released("one", clock);
-            Tokens two = released("two", clock);
-            for (Tokens tokens : List.of(one, two)) {
-                tokens.keepIn(new TokenDatabase(
+            Tokens firstNode = openLegacyFile("one", clock);
+            Tokens secondNode = openLegacyFile("two", clock);
+            for (Tokens tokens : List.of(firstNode, secondNode)) {
+                tokens.attachDatabase(new TokenDatabase(
                         new JobSettings.Database(JobSettings.Database.Kind.H2, url, "", "", 1), true));
-                tokens.agree("node");
+                tokens.sync("node");
             }
 
-            Tokens.Made ada = one.make(new JobOwner("ada", 2, 3), Role.SUBMITTER, null, "admin");
-            two.agree("node");
+            Tokens.Made ada = firstNode.create(new JobOwner("ada", 2, 3), Role.SUBMITTER, null, "admin");
+            secondNode.sync("node");
 
-            assertThat(two.byToken("steel_old"))
+            assertThat(secondNode.byToken("steel_old"))
                     .get()
                     .extracting("name", "role")
                     .containsExactly("old", Role.VIEWER);
-            assertThat(two.byToken(ada.token()))
+            assertThat(secondNode.byToken(ada.token()))
                     .contains(new Tokens.Principal(
                             "ada",
                             Role.SUBMITTER,

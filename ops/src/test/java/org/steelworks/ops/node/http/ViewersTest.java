@@ -41,7 +41,7 @@ class ViewersTest {
     private static final int CHANGES = 1_000 + 400;
 
     private static final int BATCH = 100;
-    private static final String LONG = "x".repeat(8_000);
+    private static final String LONG_REASON = "x".repeat(8_000);
     private static final Duration DEADLINE = Duration.ofSeconds(100);
     private static final Pattern ID = Pattern.compile("id: (\\d+)\n");
 
@@ -54,9 +54,9 @@ class ViewersTest {
     /** One event stream connection. */
     private static final class Viewer implements AutoCloseable {
         final SocketChannel channel;
-        String rest = "";
-        boolean begun;
-        long heard;
+        String tail = "";
+        boolean started;
+        long lastEventId;
 
         Viewer(URI address, String token, String query) throws IOException {
             channel = SocketChannel.open();
@@ -72,21 +72,21 @@ class ViewersTest {
         boolean read(ByteBuffer buffer) throws IOException {
             while (true) {
                 buffer.clear();
-                int got;
+                int bytesRead;
                 try {
-                    got = channel.read(buffer);
+                    bytesRead = channel.read(buffer);
                 } catch (SocketException e) {
                     return false;
                 }
-                if (got <= 0) {
-                    return got == 0;
+                if (bytesRead <= 0) {
+                    return bytesRead == 0;
                 }
-                String text = rest + new String(buffer.array(), 0, got, US_ASCII);
-                begun |= text.contains("retry: ");
+                String text = tail + new String(buffer.array(), 0, bytesRead, US_ASCII);
+                started |= text.contains("retry: ");
                 for (Matcher ids = ID.matcher(text); ids.find(); ) {
-                    heard = Long.parseLong(ids.group(1));
+                    lastEventId = Long.parseLong(ids.group(1));
                 }
-                rest = text.substring(Math.max(0, text.length() - 30));
+                tail = text.substring(Math.max(0, text.length() - 30));
             }
         }
 
@@ -126,21 +126,21 @@ class ViewersTest {
                 .changeId();
     }
 
-    private void awaitHeard(List<Viewer> readers) {
+    private void awaitLastChange(List<Viewer> readers) {
         ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
         await().atMost(DEADLINE).pollInterval(Duration.ofMillis(20)).until(() -> {
             long last = lastChange();
             boolean all = true;
             for (Viewer reader : readers) {
                 assertThat(reader.read(buffer)).as("its stream goes on").isTrue();
-                all &= reader.heard >= last;
+                all &= reader.lastEventId >= last;
             }
             return all;
         });
     }
 
     @Test
-    void shouldDropWhoeverDoesNotReadAndGoOnForTheOthers() throws Exception {
+    void shouldDropStalledClientsAndKeepServingOthers() throws Exception {
         String pages = "?every=500";
         List<Viewer> readers = open(VIEWERS / 40, "");
         List<Viewer> open = open(VIEWERS * 7 / 8, pages);
@@ -148,22 +148,22 @@ class ViewersTest {
         List<Viewer> stalledPages = open(VIEWERS / 20, pages);
         ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
         for (Viewer viewer : viewers) {
-            await().atMost(DEADLINE).until(() -> viewer.read(buffer) && viewer.begun);
+            await().atMost(DEADLINE).until(() -> viewer.read(buffer) && viewer.started);
         }
 
         for (int change = 0; change < CHANGES; change++) {
             server.board.tell(new StatusBoard.RunHappened(new RunEvent(
-                    change, "pretrain-0001", "joined", 1L, "w0", (long) change, Reason.plain(LONG), null)));
+                    change, "pretrain-0001", "joined", 1L, "w0", (long) change, Reason.plain(LONG_REASON), null)));
             if (change % BATCH == BATCH - 1) {
-                awaitHeard(readers);
+                awaitLastChange(readers);
             }
         }
 
-        awaitHeard(open);
-        awaitHeard(stalledPages);
+        awaitLastChange(open);
+        awaitLastChange(stalledPages);
         for (Viewer viewer : stalled) {
             await().atMost(DEADLINE).until(() -> !viewer.read(buffer));
-            assertThat(viewer.heard).as("what was kept for it").isLessThan(lastChange());
+            assertThat(viewer.lastEventId).as("what was kept for it").isLessThan(lastChange());
         }
         assertThat(server.get("/api/v1/status").statusCode()).isEqualTo(200);
     }

@@ -27,8 +27,8 @@ import org.steelworks.core.testkit.WrongInputs;
 @ExtendWith(SeedExtension.class)
 @Faults(64)
 class WrongRequestTest implements Fuzzed {
-    private static final int MOST_MILLIS = 10_000;
-    private static final long MOST_MEMORY = 16L << 20;
+    private static final int TIMEOUT_MILLIS = 10_000;
+    private static final long MAX_MEMORY = 16L << 20;
     private static final Map<String, String> BODIES = Map.of(
             "/api/v1/jobs/{id}/priority", "{\"priority\": 3}",
             "/api/v1/jobs/{id}/scale", "{\"workers\": 2}",
@@ -43,7 +43,7 @@ class WrongRequestTest implements Fuzzed {
     @Test
     void shouldAnswerAnyBytes(Random random) throws Exception {
         try (RunningServer server = new RunningServer(folder)) {
-            inputs(server).give(1_500, random);
+            inputs(server).run(1_500, random);
 
             assertThat(server.get("/healthz").statusCode()).isEqualTo(200);
             assertThat(server.get("/api/v1/jobs").statusCode()).isEqualTo(200);
@@ -57,14 +57,14 @@ class WrongRequestTest implements Fuzzed {
 
     private static WrongInputs inputs(RunningServer server) {
         URI address = URI.create(server.url());
-        return new WrongInputs(samples(server), null, MOST_MEMORY, input -> assertThat(status(address, input))
+        return new WrongInputs(samples(server), null, MAX_MEMORY, input -> assertThat(status(address, input))
                 .isNotEqualTo("500"));
     }
 
     /** @return the status code, or an empty string if the server closed the connection without a response */
     private static String status(URI server, byte[] request) throws IOException {
         try (Socket socket = new Socket(server.getHost(), server.getPort())) {
-            socket.setSoTimeout(MOST_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
             try {
                 socket.getOutputStream().write(request);
                 socket.shutdownOutput();

@@ -45,7 +45,7 @@ class JobMetersActorTest {
         kit.shutdownTestKit();
     }
 
-    private void changed(JobState state, long changedMs) {
+    private void publishState(JobState state, long changedMs) {
         TestProbe<Receptionist.Listing> listings = kit.createTestProbe(Receptionist.Listing.class);
         Set<ActorRef<JobView>> watchers = await().atMost(DEADLINE)
                 .until(
@@ -80,7 +80,7 @@ class JobMetersActorTest {
                         null));
     }
 
-    private void shows(String line) {
+    private void awaitMetric(String line) {
         await().atMost(DEADLINE).untilAsserted(() -> assertThat(meters.scrape(new ClusterSnapshot(
                         0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(),
                         List.of())))
@@ -97,10 +97,10 @@ class JobMetersActorTest {
     }
 
     @Test
-    void shouldMeasureHowLongJobsWaitedAndWhatOperatorsOfCleaningsDid() throws Exception {
-        changed(JobState.QUEUED, START + 1_000);
-        changed(JobState.STARTING, START + 5_000);
-        shows("steel_job_queue_seconds_sum 4.0");
+    void shouldMeasureQueueTimeAndOperatorCounts() throws Exception {
+        publishState(JobState.QUEUED, START + 1_000);
+        publishState(JobState.STARTING, START + 5_000);
+        awaitMetric("steel_job_queue_seconds_sum 4.0");
 
         Files.writeString(folder.resolve("recipe.resolved.yaml"), "prepare:\n  out: " + folder.resolve("out") + "\n");
         Path units = folder.resolve("out/.prepare-0123456789abcdef0123456789abcdef/units.jsonl");
@@ -108,13 +108,13 @@ class JobMetersActorTest {
         Files.writeString(units, "{\"plan\":\"0123456789abcdef0123456789abcdef\"}\n");
         unit(units, 0);
         actor.tell(new JobMeters.Cleaned("prepare-0001"));
-        shows("steel_data_documents_total{op=\"text_length_filter\",result=\"dropped\"} 3.0");
+        awaitMetric("steel_data_documents_total{op=\"text_length_filter\",result=\"dropped\"} 3.0");
         unit(units, 1);
         Files.writeString(units, "{\"unit\":2,\"tal", StandardOpenOption.APPEND);
         actor.tell(new JobMeters.Cleaned("prepare-0001"));
 
-        shows("steel_data_documents_total{op=\"text_length_filter\",result=\"dropped\"} 6.0");
-        shows("steel_data_documents_total{op=\"text_length_filter\",result=\"kept\"} 10.0");
-        shows("steel_data_documents_total{op=\"read\",result=\"quarantined\"} 2.0");
+        awaitMetric("steel_data_documents_total{op=\"text_length_filter\",result=\"dropped\"} 6.0");
+        awaitMetric("steel_data_documents_total{op=\"text_length_filter\",result=\"kept\"} 10.0");
+        awaitMetric("steel_data_documents_total{op=\"read\",result=\"quarantined\"} 2.0");
     }
 }

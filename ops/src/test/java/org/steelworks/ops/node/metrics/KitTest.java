@@ -42,7 +42,7 @@ class KitTest {
     private static final Pattern METRIC = Pattern.compile("steel_[a-z_]+");
     private static final Pattern SERIES = Pattern.compile("(?m)^(steel_[a-z_]+)(\\{.*})? ");
     private static final Pattern LABEL = Pattern.compile("([a-z]+)=\"");
-    private static final Pattern PLACE = Pattern.compile("\\{\\{([a-z]+)}}");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{([a-z]+)}}");
 
     /** Returns the labels of each metric that a node exports after recording sample data. */
     private static Map<String, Set<String>> exported() {
@@ -110,18 +110,18 @@ class KitTest {
     }
 
     private static void assertExported(String expression, String legend) {
-        Map<String, Set<String>> known = exported();
-        List<String> asked =
+        Map<String, Set<String>> labelsByMetric = exported();
+        List<String> referenced =
                 METRIC.matcher(expression).results().map(MatchResult::group).toList();
-        assertThat(known.keySet()).containsAll(asked);
-        Matcher label = PLACE.matcher(legend);
+        assertThat(labelsByMetric.keySet()).containsAll(referenced);
+        Matcher label = PLACEHOLDER.matcher(legend);
         while (label.find()) {
-            assertThat(asked).allSatisfy(metric -> assertThat(known.get(metric)).contains(label.group(1)));
+            assertThat(referenced).allSatisfy(metric -> assertThat(labelsByMetric.get(metric)).contains(label.group(1)));
         }
     }
 
     @Test
-    void alertsAskForMetricsThatThereAre() throws IOException {
+    void alertsUseOnlyExportedMetrics() throws IOException {
         String text = Files.readString(KIT.resolve("prometheus-alerts.yml"));
         JsonNode rules = new ObjectMapper(new YAMLFactory()).readTree(text).at("/groups/0/rules");
 
@@ -135,7 +135,7 @@ class KitTest {
     }
 
     @Test
-    void theDashboardAsksForMetricsThatThereAre() throws IOException {
+    void theDashboardUsesOnlyExportedMetrics() throws IOException {
         String text = Files.readString(KIT.resolve("grafana-dashboard.json"));
         Set<Integer> ids = new TreeSet<>();
         for (JsonNode panel : new ObjectMapper().readTree(text).path("panels")) {

@@ -120,8 +120,8 @@ class MetricsReferenceTest {
     /** A value in which nothing is empty or zero, because a gauge without rows is not exposed. */
     private static Object sample(Type type) throws ReflectiveOperationException {
         if (type instanceof ParameterizedType generic) {
-            Type[] of = generic.getActualTypeArguments();
-            return generic.getRawType() == Map.class ? Map.of(sample(of[0]), sample(of[1])) : List.of(sample(of[0]));
+            Type[] typeArguments = generic.getActualTypeArguments();
+            return generic.getRawType() == Map.class ? Map.of(sample(typeArguments[0]), sample(typeArguments[1])) : List.of(sample(typeArguments[0]));
         }
         Class<?> kind = (Class<?>) type;
         if (kind == Reason.class) {

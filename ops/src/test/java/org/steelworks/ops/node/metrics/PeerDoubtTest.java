@@ -30,20 +30,20 @@ class PeerDoubtTest {
     }
 
     @Test
-    void shouldTellHowMuchANodeDoubtsAnotherAndMeasureWhatTheySay() {
-        ActorTestKit one = node();
-        ActorTestKit other = node();
+    void shouldExportPhiAndRemoteTrafficMetrics() {
+        ActorTestKit firstNode = node();
+        ActorTestKit secondNode = node();
         try {
             Meters meters = new Meters();
-            meters.peers(new PeerDoubt(one.system()));
-            RemoteTraffic.ID.get(one.system()).into(meters);
-            Cluster first = Cluster.get(one.system());
+            meters.peers(new PeerDoubt(firstNode.system()));
+            RemoteTraffic.ID.get(firstNode.system()).recordTo(meters);
+            Cluster first = Cluster.get(firstNode.system());
             first.manager().tell(Join.create(first.selfMember().address()));
-            Cluster.get(other.system())
+            Cluster.get(secondNode.system())
                     .manager()
                     .tell(Join.create(first.selfMember().address()));
 
-            String peer = Cluster.get(other.system()).selfMember().address().hostPort();
+            String peer = Cluster.get(secondNode.system()).selfMember().address().hostPort();
             await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(meters.scrape(new ClusterSnapshot(
                             0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(),
                             List.of())))
@@ -51,8 +51,8 @@ class PeerDoubtTest {
                     .contains("steel_remote_message_bytes_count{direction=\"in\"}")
                     .contains("steel_serialization_seconds_count{direction=\"out\"}"));
         } finally {
-            other.shutdownTestKit();
-            one.shutdownTestKit();
+            secondNode.shutdownTestKit();
+            firstNode.shutdownTestKit();
         }
     }
 }

@@ -42,7 +42,7 @@ class GpuFaultsTest {
     }
 
     private void ended(String error, String run, int minute) {
-        faults.ended(
+        faults.recordFault(
                 new DeviceFault(error),
                 ReasonCode.GPU_ERROR.of("3", error),
                 new RunId(run),

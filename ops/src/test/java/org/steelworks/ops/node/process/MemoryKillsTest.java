@@ -22,7 +22,7 @@ class MemoryKillsTest {
     }
 
     @Test
-    void shouldForgiveWhoeverLivedLongAndWhoeverWasInNoRun() {
+    void shouldNotRefuseAfterALongUptimeOrAKillOutsideARun() {
         MemoryKills kills = new MemoryKills();
 
         assertThat(kills.refusal(RUN, 20_000).english()).isEmpty();

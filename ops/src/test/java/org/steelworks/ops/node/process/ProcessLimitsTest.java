@@ -45,7 +45,7 @@ class ProcessLimitsTest {
     }
 
     @Test
-    void shouldSayWhatToDoWhereFilesOrThreadsRanOut() {
+    void shouldGiveAdviceIfFilesOrThreadsRunOut() {
         assertThat(ProcessLimits.advice(new UncheckedIOException(
                         new IOException("Cannot run program \"java\": error=24, Too many open files"))))
                 .contains("no file descriptors", "ulimit -n");
@@ -60,33 +60,33 @@ class ProcessLimitsTest {
 
     @ParameterizedTest
     @ValueSource(classes = {SteelMain.class, WorkerMain.class})
-    void shouldEndAProcessAtOnceThatMayOpenTooFewFiles(Class<?> main) throws Exception {
-        assertThat(said(List.of("prlimit", "--nofile=256"), main))
+    void shouldExitImmediatelyIfTheFileLimitIsTooLow(Class<?> main) throws Exception {
+        assertThat(failureOutput(List.of("prlimit", "--nofile=256"), main))
                 .contains("only 256 files open here", "ulimit -n 4096");
     }
 
     /** Root is exempt from the thread limit, so run as another user that has permission to read root's files. */
     @Test
-    void shouldEndAProcessAtOnceThatMayStartTooFewThreads() throws Exception {
-        List<String> around = new ArrayList<>();
+    void shouldExitImmediatelyIfTheThreadLimitIsTooLow() throws Exception {
+        List<String> commandPrefix = new ArrayList<>();
         if ("root".equals(System.getProperty("user.name"))) {
             String rights = "+dac_read_search";
-            around.addAll(List.of("setpriv", "--reuid", "54321", "--clear-groups"));
-            around.addAll(List.of("--inh-caps", rights, "--ambient-caps", rights));
+            commandPrefix.addAll(List.of("setpriv", "--reuid", "54321", "--clear-groups"));
+            commandPrefix.addAll(List.of("--inh-caps", rights, "--ambient-caps", rights));
         }
-        around.addAll(List.of("prlimit", "--nproc=200"));
+        commandPrefix.addAll(List.of("prlimit", "--nproc=200"));
 
-        assertThat(said(around, SteelMain.class)).contains("only 200 threads here", "ulimit -u 8192", "TasksMax");
+        assertThat(failureOutput(commandPrefix, SteelMain.class)).contains("only 200 threads here", "ulimit -u 8192", "TasksMax");
     }
 
     /** Runs a process that must fail, and returns its output. */
-    private String said(List<String> around, Class<?> main) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(around);
+    private String failureOutput(List<String> commandPrefix, Class<?> main) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(commandPrefix);
         command.addAll(WorkerJvm.command(64, 64, List.of(), main.getName()));
-        Path said = folder.resolve("said");
+        Path outputFile = folder.resolve("said");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(said.toFile())
+                .redirectOutput(outputFile.toFile())
                 .start();
         try {
             assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("it ends").isTrue();
@@ -94,6 +94,6 @@ class ProcessLimitsTest {
             process.destroyForcibly();
         }
         assertThat(process.exitValue()).isNotZero();
-        return Files.readString(said);
+        return Files.readString(outputFile);
     }
 }

@@ -31,19 +31,19 @@ class RestartScheduleTest {
     }
 
     @Test
-    void shouldStartOverAfterACalmLife() {
+    void shouldResetTheBackoffAfterAStableUptime() {
         History history = new History(7, 0, "killed");
 
         assertThat(schedule.decide(history, new End("killed", true, 29_999)).pauseMs())
                 .isEqualTo(10_000);
-        Decision calm = schedule.decide(history, new End("killed", true, 30_000));
-        assertThat(calm.pauseMs()).isEqualTo(100);
-        assertThat(schedule.decide(calm.history(), new End("killed", true, 0)).pauseMs())
+        Decision afterStableUptime = schedule.decide(history, new End("killed", true, 30_000));
+        assertThat(afterStableUptime.pauseMs()).isEqualTo(100);
+        assertThat(schedule.decide(afterStableUptime.history(), new End("killed", true, 0)).pauseMs())
                 .isEqualTo(200);
     }
 
     @Test
-    void shouldGiveUpAfterFiveEqualEndsBeforeBeingUp() {
+    void shouldGiveUpAfterFiveIdenticalStartupFailures() {
         History history = History.NONE;
         for (int i = 0; i < 4; i++) {
             Decision decision = schedule.decide(history, new End("code 3", false, 10));
@@ -58,7 +58,7 @@ class RestartScheduleTest {
     }
 
     @Test
-    void shouldNotGiveUpWhileEndsDifferOrAProcessCameUp() {
+    void shouldNotGiveUpIfFailuresDifferOrAProcessCameUp() {
         History history = new History(4, 4, "code 3");
 
         assertThat(schedule.decide(history, new End("code 4", false, 10)).restart())

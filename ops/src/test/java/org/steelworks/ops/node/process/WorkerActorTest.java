@@ -144,8 +144,8 @@ class WorkerActorTest {
         return listings.receiveMessage(DEADLINE).getServiceInstances(SlotProtocol.KEY);
     }
 
-    private void claim(String run, TestProbe<SlotProtocol.FromSlot> by) {
-        slot().tell(new SlotProtocol.Claim(setup(run), by.getRef()));
+    private void claim(String run, TestProbe<SlotProtocol.FromSlot> claimant) {
+        slot().tell(new SlotProtocol.Claim(setup(run), claimant.getRef()));
     }
 
     private static RunSetup setup(String run) {
@@ -159,7 +159,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldReportTheEndOfAProcessAtOnceAndHaveTheNextOneEnterTheRun() {
+    void shouldReportAnExitImmediatelyAndRejoinTheRunAfterTheRestart() {
         supervise();
         SlotStatus first = up();
         awaitState(SlotStatus.State.IDLE);
@@ -187,7 +187,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldDropWhatADeadProcessStillSays() {
+    void shouldDropMessagesFromADeadProcess() {
         supervise();
         SlotStatus first = up();
         awaitState(SlotStatus.State.IDLE);
@@ -251,7 +251,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldGiveUpASlotWhoseProcessesKeepEndingAlikeAndTellTheirLastWords() {
+    void shouldGiveUpAfterRepeatedFailuresAndReportTheLogTail() {
         supervise("-Drefuse=yes");
 
         SlotStatus failed = awaitState(SlotStatus.State.FAILED);
@@ -267,7 +267,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldTryASlotThatWasGivenUpNowAndThenAndTakeItBackWhenItIsUp() throws Exception {
+    void shouldRetryAFailedSlotAndRegisterItOnceUp() throws Exception {
         Path broken = Files.writeString(folder.resolve("broken"), "");
         supervise(new RestartSchedule(10, 100, 30_000, 2, 500), "-Drefuse.while=" + broken);
         SlotStatus failed = awaitState(SlotStatus.State.FAILED);
@@ -288,7 +288,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldRestartAWorkerThatRunsWhenAskedFromAnywhere() {
+    void shouldRestartARunningWorkerOnRequest() {
         supervise();
         SlotStatus first = up();
         awaitState(SlotStatus.State.IDLE);
@@ -304,12 +304,12 @@ class WorkerActorTest {
         assertThat(answer(WorkerControl.restart(kit.system(), "w0")).done()).isFalse();
     }
 
-    private static WorkerControl.Answer answer(CompletionStage<WorkerControl.Answer> asked) {
-        return asked.toCompletableFuture().join();
+    private static WorkerControl.Answer answer(CompletionStage<WorkerControl.Answer> reply) {
+        return reply.toCompletableFuture().join();
     }
 
     @Test
-    void shouldServeNoRunWhileItsNodeIsDrainedAlsoInTheNextLife() {
+    void shouldStayDrainedAcrossNodeRestarts() {
         supervise();
         up();
         awaitState(SlotStatus.State.IDLE);
@@ -348,7 +348,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldReachOtherNodes() {
+    void shouldSerializeControlMessages() {
         var replyTo = kit.<WorkerControl.Answer>createTestProbe().getRef();
 
         kit.serializationTestKit().verifySerialization(new WorkerControl.Restart("node-1/w0", replyTo), true);
@@ -357,7 +357,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldEndAProcessThatIsNotUpWithTheSupervisor() {
+    void shouldKillAStartingProcessWhenTheSupervisorStops() {
         supervise();
         long pid = awaitStart(0).pid();
         assertThat(ProcessHandle.of(pid)).isPresent();
@@ -458,7 +458,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldKeepTheInputOpenSoThatOnlyItsEndEndsTheProcess() throws Exception {
+    void shouldRunUntilStandardInputIsClosed() throws Exception {
         WorkerSettings settings = new WorkerSettings(
                 "node-1", folder, folder, "m", List.of(""), false, 1, 64, 16, WaitingWorker.class.getName(), List.of());
         ChildProcess child =
@@ -474,7 +474,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldStartNothingBeforeTheProcessesOfAnEarlierLifeAreGone() throws Exception {
+    void shouldWaitForLeftoverProcessesBeforeStarting() throws Exception {
         WorkerSettings settings = new WorkerSettings(
                 "node-1", folder, folder, "m", List.of(""), false, 1, 64, 16, WaitingWorker.class.getName(), List.of());
         ChildProcess old =
@@ -494,17 +494,17 @@ class WorkerActorTest {
     void shouldGiveASlotOfARunWithoutCoordinatorToAnotherRunAfterHalfAMinute() {
         SlotClaim claim =
                 new SlotClaim(WORKER, kit.<SlotProtocol.ToSlot>createTestProbe().getRef(), false);
-        SlotProtocol.Claim mine = new SlotProtocol.Claim(setup("run-1"), coordinator.getRef());
+        SlotProtocol.Claim firstClaim = new SlotProtocol.Claim(setup("run-1"), coordinator.getRef());
         SlotProtocol.Claim other = new SlotProtocol.Claim(
                 setup("run-2"), kit.<SlotProtocol.FromSlot>createTestProbe().getRef());
-        claim.take(mine);
+        claim.take(firstClaim);
 
         assertThat(claim.decide(other, 0)).isEqualTo(SlotClaim.Answer.BUSY);
         claim.coordinatorGone(coordinator.getRef(), 1_000);
         assertThat(claim.decide(other, SlotClaim.ORPHAN_NS)).isEqualTo(SlotClaim.Answer.BUSY);
-        assertThat(claim.decide(mine, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Answer.TAKE);
+        assertThat(claim.decide(firstClaim, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Answer.TAKE);
         assertThat(claim.decide(other, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Answer.TAKE_OVER);
-        claim.take(mine);
+        claim.take(firstClaim);
         assertThat(claim.decide(other, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Answer.BUSY);
     }
 }

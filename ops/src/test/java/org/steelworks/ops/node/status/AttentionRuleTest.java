@@ -37,12 +37,12 @@ class AttentionRuleTest {
     private List<JoinRefusals.Refusal> refused = List.of();
 
     /** Returns the alerts {@code ms} after the start, with a fresh report from the scheduler. */
-    private List<Attention> at(long ms) {
+    private List<Attention> alertsAt(long ms) {
         history.scheduler(new ClusterFacts.Scheduler(START + ms, "node-1", true, Reason.NONE, START));
-        return silentAt(ms);
+        return alertsWithoutSchedulerReport(ms);
     }
 
-    private List<Attention> silentAt(long ms) {
+    private List<Attention> alertsWithoutSchedulerReport(long ms) {
         return AttentionRule.decide(
                 history.facts(
                         members,
@@ -56,34 +56,34 @@ class AttentionRuleTest {
     }
 
     @Test
-    void shouldNameAFailingMirrorUntilItRecoversOrForADayAfterTheEnd() {
+    void shouldAlertOnAFailingMirrorUntilItRecoversOrADayAfterTheJobEnds() {
         job(0, JobState.RUNNING, "", 5);
         event(SECOND, "mirror_failed", 5L, "no answer");
-        assertThat(at(MINUTE))
-                .extracting(Attention::kind, one -> one.detail().english())
+        assertThat(alertsAt(MINUTE))
+                .extracting(Attention::kind, alert -> alert.detail().english())
                 .containsExactly(tuple(Kind.MIRROR_BEHIND, "no answer"));
 
         event(MINUTE, "mirror_recovered", 5L, "");
-        assertThat(at(MINUTE)).isEmpty();
+        assertThat(alertsAt(MINUTE)).isEmpty();
 
         event(MINUTE, "mirror_failed", 5L, "no answer");
         job(MINUTE, JobState.SUCCEEDED, "", 5);
-        assertThat(at(60 * MINUTE)).extracting(Attention::kind).containsExactly(Kind.MIRROR_BEHIND);
-        assertThat(at(25 * 60 * MINUTE)).isEmpty();
+        assertThat(alertsAt(60 * MINUTE)).extracting(Attention::kind).containsExactly(Kind.MIRROR_BEHIND);
+        assertThat(alertsAt(25 * 60 * MINUTE)).isEmpty();
     }
 
     @Test
-    void shouldNameANodeThatIsNotLetInAndWhy() {
+    void shouldAlertOnARefusedNode() {
         refused = List.of(new JoinRefusals.Refusal("gpu-2", Reason.plain("it speaks protocol 2.1"), START, 0));
 
-        assertThat(at(MINUTE))
+        assertThat(alertsAt(MINUTE))
                 .extracting(
-                        Attention::kind, Attention::subject, one -> one.detail().english())
+                        Attention::kind, Attention::subject, alert -> alert.detail().english())
                 .containsExactly(tuple(Kind.NODE_REFUSED, "gpu-2", "it speaks protocol 2.1"));
     }
 
     @Test
-    void shouldNameWorkersThatARunGoesOnWithoutOncePerNode() {
+    void shouldAlertOnExcludedWorkersOncePerNode() {
         job(0, JobState.RUNNING, "", 5);
         for (String worker : List.of("gpu-2/w0", "gpu-2/w1")) {
             history.event(new RunEvent(
@@ -97,54 +97,54 @@ class AttentionRuleTest {
                     null));
         }
 
-        assertThat(at(MINUTE))
+        assertThat(alertsAt(MINUTE))
                 .extracting(
-                        Attention::kind, Attention::subject, one -> one.detail().english())
+                        Attention::kind, Attention::subject, alert -> alert.detail().english())
                 .containsExactly(tuple(Kind.WORKERS_REFUSED, "gpu-2", "cpu.model is 85"));
 
         job(MINUTE, JobState.STOPPED, "", 5);
-        assertThat(at(MINUTE)).isEmpty();
+        assertThat(alertsAt(MINUTE)).isEmpty();
     }
 
     @Test
-    void shouldNameAJobThatWaitsForDataUntilItsFeedKeepsUp() {
+    void shouldAlertOnASlowFeedUntilItRecovers() {
         job(0, JobState.RUNNING, "", 5);
         history.event(new RunEvent(START, "pretrain-0001", "data_slow", 3L, null, 8L, Reason.plain("40 %"), null));
-        assertThat(at(MINUTE))
+        assertThat(alertsAt(MINUTE))
                 .extracting(Attention::kind, Attention::subject)
                 .containsExactly(tuple(Kind.DATA_SLOW, "pretrain-0001"));
 
         history.event(new RunEvent(START, "pretrain-0001", "data_steady", 3L, null, 16L, Reason.NONE, null));
-        assertThat(at(MINUTE)).isEmpty();
+        assertThat(alertsAt(MINUTE)).isEmpty();
     }
 
     @Test
-    void shouldNameASlowWorkerUntilItIsFastAgainOrAnotherGenerationBegins() {
+    void shouldAlertOnASlowWorkerUntilItRecoversOrTheGenerationChanges() {
         job(0, JobState.RUNNING, "", 5);
         for (String end : List.of("steady", "generation")) {
             history.event(
                     new RunEvent(START, "pretrain-0001", "slow", 3L, "gpu-2/w0", 8L, Reason.plain("10 times"), null));
-            assertThat(at(MINUTE))
-                    .extracting(Attention::kind, Attention::subject, one -> one.detail()
+            assertThat(alertsAt(MINUTE))
+                    .extracting(Attention::kind, Attention::subject, alert -> alert.detail()
                             .english())
                     .containsExactly(tuple(Kind.WORKER_SLOW, "gpu-2/w0", "10 times"));
 
             history.event(new RunEvent(START, "pretrain-0001", end, 3L, "gpu-2/w0", 16L, Reason.NONE, null));
-            assertThat(at(MINUTE)).isEmpty();
+            assertThat(alertsAt(MINUTE)).isEmpty();
         }
     }
 
     @Test
-    void shouldNameAJobWhoseGenerationsRepeatUntilItCompletesAStep() {
+    void shouldAlertOnRepeatingGenerationsUntilAStepCompletes() {
         job(0, JobState.RUNNING, "", 5);
         history.event(
                 new RunEvent(START, "pretrain-0001", "repeating", 5L, null, 5L, Reason.plain("5 generations"), null));
-        assertThat(at(1000))
-                .extracting(Attention::kind, one -> one.detail().english())
+        assertThat(alertsAt(1000))
+                .extracting(Attention::kind, alert -> alert.detail().english())
                 .containsExactly(tuple(Kind.JOB_REPEATS, "5 generations"));
 
         job(2000, JobState.RUNNING, "", 6);
-        assertThat(at(2000)).isEmpty();
+        assertThat(alertsAt(2000)).isEmpty();
     }
 
     @Test
@@ -153,12 +153,12 @@ class AttentionRuleTest {
         history.event(new RunEvent(
                 START + 39 * MINUTE, "pretrain-0001", "working", 1L, null, 5L, Reason.plain("validating"), null));
 
-        assertThat(kinds(at(40 * MINUTE))).doesNotContain(Kind.JOB_STUCK);
-        assertThat(kinds(at(45 * MINUTE))).contains(Kind.JOB_STUCK);
+        assertThat(kinds(alertsAt(40 * MINUTE))).doesNotContain(Kind.JOB_STUCK);
+        assertThat(kinds(alertsAt(45 * MINUTE))).contains(Kind.JOB_STUCK);
     }
 
-    private static List<Kind> kinds(List<Attention> attentions) {
-        return attentions.stream().map(Attention::kind).toList();
+    private static List<Kind> kinds(List<Attention> alerts) {
+        return alerts.stream().map(Attention::kind).toList();
     }
 
     private void job(long ms, JobState state, String reason, long step) {
@@ -218,71 +218,71 @@ class AttentionRuleTest {
     }
 
     @Test
-    void shouldBeQuietWhenAllIsWell() {
+    void shouldRaiseNoAlertForAHealthyCluster() {
         members(0, CONTROL);
         disk(false, 1000 * GIGABYTE, 500 * GIGABYTE);
         job(0, JobState.RUNNING, "", 10);
         job(10 * SECOND, JobState.RUNNING, "", 20);
 
-        assertThat(at(30 * SECOND)).isEmpty();
+        assertThat(alertsAt(30 * SECOND)).isEmpty();
     }
 
     @Test
-    void shouldTellOfASchedulerThatIsSilentOrTakesNothing() {
-        assertThat(silentAt(14 * SECOND)).isEmpty();
-        assertThat(kinds(silentAt(15 * SECOND))).containsExactly(Kind.NO_SCHEDULER);
+    void shouldAlertOnAnUnresponsiveOrRefusingScheduler() {
+        assertThat(alertsWithoutSchedulerReport(14 * SECOND)).isEmpty();
+        assertThat(kinds(alertsWithoutSchedulerReport(15 * SECOND))).containsExactly(Kind.NO_SCHEDULER);
 
         history.scheduler(new ClusterFacts.Scheduler(
                 START + 20 * SECOND, "node-1", false, Reason.plain("the disk is full"), START + SECOND));
 
-        Attention refuses = silentAt(21 * SECOND).get(0);
-        assertThat(refuses.kind()).isEqualTo(Kind.SCHEDULER_REFUSES);
-        assertThat(refuses.detail()).hasToString("the disk is full");
-        assertThat(refuses.sinceMs()).isEqualTo(START + SECOND);
+        Attention alert = alertsWithoutSchedulerReport(21 * SECOND).get(0);
+        assertThat(alert.kind()).isEqualTo(Kind.SCHEDULER_REFUSES);
+        assertThat(alert.detail()).hasToString("the disk is full");
+        assertThat(alert.sinceMs()).isEqualTo(START + SECOND);
     }
 
     @Test
-    void shouldTellOfAJobThatNeedsMoreWorkersThanThereAreButNotOfOneThatWaitsItsTurn() {
+    void shouldAlertOnAnOversizedJobButNotOnNormalQueueing() {
         job(0, JobState.QUEUED, ReasonCode.WORKERS_BUSY.of(4, 1, 4), 0);
-        assertThat(at(60 * MINUTE)).isEmpty();
+        assertThat(alertsAt(60 * MINUTE)).isEmpty();
 
         job(60 * MINUTE, JobState.QUEUED, ReasonCode.CLUSTER_TOO_SMALL.of(8, 4), 0);
-        assertThat(at(60 * MINUTE + 29 * SECOND)).isEmpty();
+        assertThat(alertsAt(60 * MINUTE + 29 * SECOND)).isEmpty();
 
-        Attention large = at(60 * MINUTE + 30 * SECOND).get(0);
-        assertThat(large.kind()).isEqualTo(Kind.JOB_TOO_LARGE);
-        assertThat(AttentionWords.ENGLISH.sentence(large))
+        Attention alert = alertsAt(60 * MINUTE + 30 * SECOND).get(0);
+        assertThat(alert.kind()).isEqualTo(Kind.JOB_TOO_LARGE);
+        assertThat(AttentionWords.ENGLISH.sentence(alert))
                 .isEqualTo("Job pretrain-0001 needs 8 workers, the cluster has 4: it will not start");
     }
 
     @Test
-    void shouldTellOfARunThatWaitsForLongerThanARestartTakes() {
+    void shouldAlertOnARunThatWaitsLongerThanAMinute() {
         job(0, JobState.RUNNING, "", 5);
         job(SECOND, JobState.RUNNING, "waits for data: no node has shard a.bin", 5);
-        assertThat(at(59 * SECOND)).isEmpty();
+        assertThat(alertsAt(59 * SECOND)).isEmpty();
         job(59 * SECOND, JobState.RUNNING, "waits for data: no node has shard a.bin", 5);
 
-        Attention waits = at(61 * SECOND).get(0);
+        Attention alert = alertsAt(61 * SECOND).get(0);
 
-        assertThat(waits.kind()).isEqualTo(Kind.JOB_WAITS);
-        assertThat(waits.detail()).hasToString("waits for data: no node has shard a.bin");
+        assertThat(alert.kind()).isEqualTo(Kind.JOB_WAITS);
+        assertThat(alert.detail()).hasToString("waits for data: no node has shard a.bin");
         job(62 * SECOND, JobState.RUNNING, "", 6);
-        assertThat(at(62 * SECOND)).isEmpty();
+        assertThat(alertsAt(62 * SECOND)).isEmpty();
     }
 
     @Test
-    void shouldTellOfACleaningThatWaitsButNotOfOneThatSaysHowFarItIs() {
-        cleaning(0, ReasonCode.PREPARE_PROGRESS.of("12.5", "80.0", 9, 8, 1, ReasonCode.TIME_LEFT.of("1:05")));
-        assertThat(at(60 * MINUTE)).isEmpty();
-        cleaning(30 * MINUTE, ReasonCode.EVAL_UP_TO_DATE.of());
-        assertThat(at(59 * MINUTE)).isEmpty();
-        cleaning(60 * MINUTE, Reason.plain("waits for a data node, the cluster has none that answers: start one"));
-        assertThat(at(60 * MINUTE)).isEmpty();
+    void shouldAlertOnBlockedPreprocessingButNotOnProgressReports() {
+        preprocessingJob(0, ReasonCode.PREPARE_PROGRESS.of("12.5", "80.0", 9, 8, 1, ReasonCode.TIME_LEFT.of("1:05")));
+        assertThat(alertsAt(60 * MINUTE)).isEmpty();
+        preprocessingJob(30 * MINUTE, ReasonCode.EVAL_UP_TO_DATE.of());
+        assertThat(alertsAt(59 * MINUTE)).isEmpty();
+        preprocessingJob(60 * MINUTE, Reason.plain("waits for a data node, the cluster has none that answers: start one"));
+        assertThat(alertsAt(60 * MINUTE)).isEmpty();
 
-        assertThat(kinds(at(61 * MINUTE))).containsExactly(Kind.JOB_WAITS);
+        assertThat(kinds(alertsAt(61 * MINUTE))).containsExactly(Kind.JOB_WAITS);
     }
 
-    private void cleaning(long ms, Reason reason) {
+    private void preprocessingJob(long ms, Reason reason) {
         JobView view = new JobView(
                 new JobId("prepare-0001"),
                 "texts",
@@ -307,19 +307,19 @@ class AttentionRuleTest {
     }
 
     @Test
-    void shouldTellOfARunThatStandsStillForMuchLongerThanItsStepsTake() {
+    void shouldAlertOnAStalledRun() {
         job(0, JobState.RUNNING, "", 1);
         job(MINUTE, JobState.RUNNING, "", 2);
 
-        assertThat(at(20 * MINUTE)).isEmpty();
-        assertThat(kinds(at(21 * MINUTE))).containsExactly(Kind.JOB_STUCK);
+        assertThat(alertsAt(20 * MINUTE)).isEmpty();
+        assertThat(kinds(alertsAt(21 * MINUTE))).containsExactly(Kind.JOB_STUCK);
         job(22 * MINUTE, JobState.FAILED, "no", 2);
-        assertThat(kinds(at(22 * MINUTE))).containsExactly(Kind.JOB_FAILED);
-        assertThat(at(26 * 60 * MINUTE)).isEmpty();
+        assertThat(kinds(alertsAt(22 * MINUTE))).containsExactly(Kind.JOB_FAILED);
+        assertThat(alertsAt(26 * 60 * MINUTE)).isEmpty();
     }
 
     @Test
-    void shouldTellOfCheckpointsThatFailUntilOneIsSavedAndOfThoseThatAreLate() {
+    void shouldAlertOnFailingAndOverdueCheckpoints() {
         job(0, JobState.RUNNING, "", 100);
         event(0, "checkpoint", 100L, "");
         job(SECOND, JobState.RUNNING, "", 200);
@@ -328,57 +328,57 @@ class AttentionRuleTest {
         event(3 * SECOND, "checkpoint_failed", 400L, "No space left on device");
         job(3 * SECOND, JobState.RUNNING, "", 430);
 
-        Attention fails = at(4 * SECOND).get(0);
-        assertThat(fails.kind()).isEqualTo(Kind.CHECKPOINTS_FAIL);
-        assertThat(fails.sinceMs()).isEqualTo(START + 2 * SECOND);
-        assertThat(fails.words()).as("steps since 200").contains("230");
+        Attention alert = alertsAt(4 * SECOND).get(0);
+        assertThat(alert.kind()).isEqualTo(Kind.CHECKPOINTS_FAIL);
+        assertThat(alert.sinceMs()).isEqualTo(START + 2 * SECOND);
+        assertThat(alert.words()).as("steps since 200").contains("230");
 
         event(5 * SECOND, "checkpoint", 500L, "");
         event(5 * SECOND, "checkpoint", 600L, "");
         job(6 * SECOND, JobState.RUNNING, "", 800);
-        assertThat(at(6 * SECOND)).isEmpty();
+        assertThat(alertsAt(6 * SECOND)).isEmpty();
         job(7 * SECOND, JobState.RUNNING, "", 802);
-        assertThat(kinds(at(7 * SECOND))).containsExactly(Kind.CHECKPOINT_OLD);
+        assertThat(kinds(alertsAt(7 * SECOND))).containsExactly(Kind.CHECKPOINT_OLD);
     }
 
     @Test
-    void shouldTakeAReasonWithOtherNumbersForTheSame() {
+    void shouldIgnoreNumbersWhenComparingReasons() {
         job(0, JobState.RUNNING, "the checkpoint of step 70 could not be written", 58);
         job(40 * SECOND, JobState.RUNNING, "the checkpoint of step 95 could not be written", 58);
 
-        assertThat(kinds(at(59 * SECOND))).isEmpty();
-        assertThat(kinds(at(60 * SECOND))).containsExactly(Kind.JOB_WAITS);
+        assertThat(kinds(alertsAt(59 * SECOND))).isEmpty();
+        assertThat(kinds(alertsAt(60 * SECOND))).containsExactly(Kind.JOB_WAITS);
     }
 
     @Test
-    void shouldCountTheStepsThatAResumedRunHasNotSavedFromWhereItWentOn() {
+    void shouldCountUnsavedStepsFromTheResumeStep() {
         job(0, JobState.STOPPED, "stopped on request", 362);
         job(SECOND, JobState.QUEUED, "", 362);
         job(2 * SECOND, JobState.RUNNING, "", 362);
         job(3 * SECOND, JobState.RUNNING, "", 402);
         event(3 * SECOND, "checkpoint_failed", 400L, "No space left on device");
 
-        assertThat(at(4 * SECOND).get(0).words()).containsExactly("pretrain-0001", "small", "40");
+        assertThat(alertsAt(4 * SECOND).get(0).words()).containsExactly("pretrain-0001", "small", "40");
     }
 
     @Test
-    void shouldTellOfFullDisksByWhatIsLeft() {
+    void shouldAlertOnLowDiskSpace() {
         disk(false, 100 * GIGABYTE, 6 * GIGABYTE);
-        assertThat(at(0)).isEmpty();
+        assertThat(alertsAt(0)).isEmpty();
         disk(false, 100 * GIGABYTE, 4 * GIGABYTE);
-        assertThat(kinds(at(0))).containsExactly(Kind.DISK_LOW);
+        assertThat(kinds(alertsAt(0))).containsExactly(Kind.DISK_LOW);
         disk(false, 100 * GIGABYTE, GIGABYTE / 2);
-        assertThat(kinds(at(0))).containsExactly(Kind.DISK_FULL);
-        assertThat(AttentionWords.ENGLISH.sentence(at(0).get(0)))
+        assertThat(kinds(alertsAt(0))).containsExactly(Kind.DISK_FULL);
+        assertThat(AttentionWords.ENGLISH.sentence(alertsAt(0).get(0)))
                 .isEqualTo("The disk of node-1 is full: 476.8 MiB left at /data");
         disk(true, GIGABYTE, GIGABYTE / 100);
-        assertThat(kinds(at(0))).containsExactly(Kind.SHARED_MEMORY_FULL);
+        assertThat(kinds(alertsAt(0))).containsExactly(Kind.SHARED_MEMORY_FULL);
         disk(true, GIGABYTE / 16, GIGABYTE / 16);
-        assertThat(at(0)).isEmpty();
+        assertThat(alertsAt(0)).isEmpty();
     }
 
     @Test
-    void shouldKeepTheTimeAtWhichAThingBegan() {
+    void shouldKeepAnAlertsOriginalStartTime() {
         Attention first =
                 new Attention(Kind.DISK_FULL, "node-1", START, List.of("node-1", "/data", "9 MB"), Reason.NONE);
         Attention next = new Attention(
@@ -386,36 +386,36 @@ class AttentionRuleTest {
         Attention other = new Attention(
                 Kind.DISK_FULL, "node-2", START + SECOND, List.of("node-2", "/data", "7 MB"), Reason.NONE);
 
-        assertThat(AttentionRule.lasting(List.of(first), List.of(next, other)))
-                .extracting(Attention::sinceMs, one -> one.words().get(2))
+        assertThat(AttentionRule.withOriginalStartTimes(List.of(first), List.of(next, other)))
+                .extracting(Attention::sinceMs, alert -> alert.words().get(2))
                 .containsExactly(tuple(START, "8 MB"), tuple(START + SECOND, "7 MB"));
-        assertThat(AttentionRule.lasting(List.of(next), List.of(first))).containsExactly(first);
+        assertThat(AttentionRule.withOriginalStartTimes(List.of(next), List.of(first))).containsExactly(first);
     }
 
     @Test
-    void shouldTellOfNodesThatDoNotAnswerOrAreGoneButNotOfThoseThatLeft() {
+    void shouldAlertOnUnreachableAndLostNodesButNotOnGracefulLeaves() {
         ClusterView.Member other = new ClusterView.Member("pekko://steel@b:1", "node-2", List.of("data"), "up", true);
         ClusterView.Member silent = new ClusterView.Member("pekko://steel@b:1", "node-2", List.of("data"), "up", false);
         members(0, CONTROL, other);
         members(SECOND, CONTROL, silent);
-        assertThat(at(9 * SECOND)).isEmpty();
-        assertThat(kinds(at(11 * SECOND))).containsExactly(Kind.NODE_UNREACHABLE);
+        assertThat(alertsAt(9 * SECOND)).isEmpty();
+        assertThat(kinds(alertsAt(11 * SECOND))).containsExactly(Kind.NODE_UNREACHABLE);
 
         members(20 * SECOND, CONTROL);
-        assertThat(kinds(at(20 * SECOND))).containsExactly(Kind.NODE_LOST);
+        assertThat(kinds(alertsAt(20 * SECOND))).containsExactly(Kind.NODE_LOST);
 
         members(30 * SECOND, CONTROL, other);
-        assertThat(at(30 * SECOND)).isEmpty();
+        assertThat(alertsAt(30 * SECOND)).isEmpty();
         members(
                 35 * SECOND,
                 CONTROL,
                 new ClusterView.Member("pekko://steel@b:1", "node-2", List.of("data"), "leaving", true));
         members(40 * SECOND, CONTROL);
-        assertThat(at(40 * SECOND)).isEmpty();
+        assertThat(alertsAt(40 * SECOND)).isEmpty();
     }
 
     @Test
-    void shouldTellOfMissingControlNodes() {
+    void shouldAlertOnMissingControlNodes() {
         members(0, CONTROL);
         nodes.add(new NodeFigures(
                 "node-1",
@@ -432,20 +432,20 @@ class AttentionRuleTest {
                 "a",
                 START));
 
-        Attention missing = at(0).get(0);
+        Attention missing = alertsAt(0).get(0);
 
         assertThat(AttentionWords.ENGLISH.sentence(missing)).isEqualTo("1 of 3 control nodes are up");
     }
 
     @Test
-    void shouldTellOfClocksThatDiffer() {
+    void shouldAlertOnClockSkew() {
         members(0, CONTROL);
         nodes.add(clock("node-1", 9 * SECOND));
-        assertThat(at(0)).isEmpty();
+        assertThat(alertsAt(0)).isEmpty();
         nodes.add(clock("node-2", -5 * MINUTE));
 
-        assertThat(kinds(at(0))).containsExactly(Kind.CLOCK_WRONG);
-        assertThat(AttentionWords.ENGLISH.sentence(at(0).get(0)))
+        assertThat(kinds(alertsAt(0))).containsExactly(Kind.CLOCK_WRONG);
+        assertThat(AttentionWords.ENGLISH.sentence(alertsAt(0).get(0)))
                 .isEqualTo("The clock of node-2 differs by 5 min from that of the control node");
     }
 
@@ -473,32 +473,32 @@ class AttentionRuleTest {
     }
 
     @Test
-    void shouldTellOfWorkersThatWereGivenUpOrEndAgainAndAgain() {
+    void shouldAlertOnFailedAndCrashLoopingWorkers() {
         for (int restarts = 0; restarts <= 4; restarts++) {
             worker(restarts * SECOND, WorkerView.State.RUNNING, restarts);
         }
-        assertThat(at(5 * SECOND)).isEmpty();
+        assertThat(alertsAt(5 * SECOND)).isEmpty();
         worker(5 * SECOND, WorkerView.State.LOST, 5);
-        assertThat(kinds(at(5 * SECOND))).containsExactly(Kind.WORKER_RESTARTS);
-        assertThat(at(11 * MINUTE)).isEmpty();
+        assertThat(kinds(alertsAt(5 * SECOND))).containsExactly(Kind.WORKER_RESTARTS);
+        assertThat(alertsAt(11 * MINUTE)).isEmpty();
 
         worker(12 * MINUTE, WorkerView.State.STOPPED, 6);
 
-        assertThat(kinds(at(12 * MINUTE))).containsExactly(Kind.WORKER_GIVEN_UP);
-        assertThat(at(12 * MINUTE).get(0).detail()).hasToString("code 7");
+        assertThat(kinds(alertsAt(12 * MINUTE))).containsExactly(Kind.WORKER_GIVEN_UP);
+        assertThat(alertsAt(12 * MINUTE).get(0).detail()).hasToString("code 7");
     }
 
     @Test
-    void shouldHaveASentenceAndAnAdviceForEveryKindInEachLanguage() {
+    void shouldHaveAMessageAndAdviceForEveryKindInEachLanguage() {
         AttentionWords chinese = new AttentionWords("zh");
         assertThat(chinese.keys()).isEqualTo(AttentionWords.ENGLISH.keys()).hasSize(2 * Kind.values().length);
         for (Kind kind : Kind.values()) {
-            Attention attention = new Attention(kind, "a", 0, List.of("W0", "W1", "W2", "W3"), Reason.NONE);
-            String english = AttentionWords.ENGLISH.sentence(attention);
-            String other = chinese.sentence(attention);
-            assertThat(AttentionWords.ENGLISH.toDo(attention)).doesNotContain("{");
-            assertThat(chinese.toDo(attention)).containsPattern("\\p{IsHan}");
-            for (String word : attention.words()) {
+            Attention alert = new Attention(kind, "a", 0, List.of("W0", "W1", "W2", "W3"), Reason.NONE);
+            String english = AttentionWords.ENGLISH.sentence(alert);
+            String other = chinese.sentence(alert);
+            assertThat(AttentionWords.ENGLISH.advice(alert)).doesNotContain("{");
+            assertThat(chinese.advice(alert)).containsPattern("\\p{IsHan}");
+            for (String word : alert.words()) {
                 assertThat(other.contains(word)).as(kind + " " + word).isEqualTo(english.contains(word));
             }
         }

@@ -29,7 +29,7 @@ class BoardPostActorTest {
         kit.shutdownTestKit();
     }
 
-    private ClusterSnapshot shown(ActorRef<StatusBoard.Command> board) throws Exception {
+    private ClusterSnapshot snapshotOf(ActorRef<StatusBoard.Command> board) throws Exception {
         return StatusBoard.source(board, kit.system())
                 .snapshot()
                 .toCompletableFuture()
@@ -37,23 +37,23 @@ class BoardPostActorTest {
     }
 
     @Test
-    void shouldTellAllBoardsAndANewOneWhatIsSoAndWhatHappened() throws Exception {
-        ActorRef<StatusBoard.Command> one = kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir));
-        ActorRef<BoardPost.Command> post = kit.spawn(BoardPost.create());
+    void shouldBroadcastUpdatesAndReplayThemToANewBoard() throws Exception {
+        ActorRef<StatusBoard.Command> firstBoard = kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir));
+        ActorRef<BoardPost.Command> broadcaster = kit.spawn(BoardPost.create());
         for (WorkerView.State state : List.of(WorkerView.State.STARTING, WorkerView.State.IDLE)) {
-            post.tell(new BoardPost.Tell(new StatusBoard.WorkerChanged(
+            broadcaster.tell(new BoardPost.Tell(new StatusBoard.WorkerChanged(
                     new WorkerView("node-2/w0", "node-2", 1, "cpu:0", null, state, 0, 0, 0, null, 5, 6))));
         }
-        post.tell(new BoardPost.Tell(new StatusBoard.RunHappened(
+        broadcaster.tell(new BoardPost.Tell(new StatusBoard.RunHappened(
                 new RunEvent(7, "pretrain-0001", "checkpoint", 1L, null, 100L, Reason.plain("complete"), null))));
-        post.tell(new BoardPost.Tell(new StatusBoard.NodeRead(new NodeFigures(
+        broadcaster.tell(new BoardPost.Tell(new StatusBoard.NodeRead(new NodeFigures(
                 "node-2", 8, 1, 4, 0.5, 10, 5, List.of(), List.of(), new Processors(false, 0, 0, 0), "1", "a", 0))));
 
-        ActorRef<StatusBoard.Command> late = kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir));
+        ActorRef<StatusBoard.Command> lateBoard = kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir));
 
-        for (ActorRef<StatusBoard.Command> board : List.of(one, late)) {
+        for (ActorRef<StatusBoard.Command> board : List.of(firstBoard, lateBoard)) {
             await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
-                ClusterSnapshot snapshot = shown(board);
+                ClusterSnapshot snapshot = snapshotOf(board);
                 assertThat(snapshot.workers()).extracting(WorkerView::state).containsExactly(WorkerView.State.IDLE);
                 assertThat(snapshot.events()).extracting(RunEvent::type).containsExactly("checkpoint");
                 assertThat(snapshot.nodes()).extracting(NodeFigures::node).containsExactly("node-2");
@@ -62,7 +62,7 @@ class BoardPostActorTest {
     }
 
     @Test
-    void shouldReachOtherNodes() {
+    void shouldSerializeUpdates() {
         kit.serializationTestKit()
                 .verifySerialization(
                         new StatusBoard.NodeRead(new NodeFigures(

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class BoundedTableTest {
     @Test
-    void shouldDropTheOldestFinishedValueFirstAndTheOldestOfAllElse() {
+    void shouldEvictFinishedValuesFirstAndOtherwiseTheOldest() {
         BoundedTable<String> table = new BoundedTable<>(3, value -> value.startsWith("done"));
         table.put("a", "busy");
         table.put("b", "done");

@@ -31,7 +31,7 @@ class BuildRuleTest {
     }
 
     @Test
-    void shouldNotGuessBeforeTheControlNodeHasSpoken() {
+    void shouldFindNoMismatchBeforeTheControlNodeReports() {
         assertThat(BuildRule.others(MEMBERS, List.of(runs("gpu-2", "b"), runs("gpu-3", "a"))))
                 .isEmpty();
     }

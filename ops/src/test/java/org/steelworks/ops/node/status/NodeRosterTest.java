@@ -11,7 +11,7 @@ class NodeRosterTest {
     private static final long MINUTE = 60_000;
     private static final Member SELF = member("control", "up", true);
     private static final Member UP = member("gpu", "up", true);
-    private static final Member SILENT = member("gpu", "up", false);
+    private static final Member UNREACHABLE = member("gpu", "up", false);
     private static final Member LEAVING = member("gpu", "leaving", true);
 
     private final NodeRoster roster = new NodeRoster("control");
@@ -20,7 +20,7 @@ class NodeRosterTest {
         return new Member("pekko://steel@" + name + ":1", name, List.of(name), status, reachable);
     }
 
-    private static void see(NodeRoster roster, long ms, Member... members) {
+    private static void observe(NodeRoster roster, long ms, Member... members) {
         roster.update(List.of(members), Set.of(), ms);
     }
 
@@ -38,14 +38,14 @@ class NodeRosterTest {
 
     @Test
     void shouldListANodeThatFailedUntilItReturns() {
-        see(roster, 0, SELF, UP);
-        see(roster, 1, SELF, SILENT);
-        see(roster, 2, SELF);
-        see(roster, 48 * 60 * MINUTE, SELF);
+        observe(roster, 0, SELF, UP);
+        observe(roster, 1, SELF, UNREACHABLE);
+        observe(roster, 2, SELF);
+        observe(roster, 48 * 60 * MINUTE, SELF);
         assertThat(missing(roster)).containsExactly("gpu LOST");
         NodeRoster stale = restarted();
 
-        see(roster, 49 * 60 * MINUTE, SELF, UP);
+        observe(roster, 49 * 60 * MINUTE, SELF, UP);
         roster.merge(stale.all());
         assertThat(missing(roster)).isEmpty();
         assertThat(missing(restarted())).containsExactly("gpu EXPECTED");
@@ -53,43 +53,43 @@ class NodeRosterTest {
     }
 
     @Test
-    void shouldNotListANodeThatLeftInOrder() {
-        see(roster, 0, SELF, UP);
-        see(roster, 1, SELF, LEAVING);
-        see(roster, 2, SELF, member("gpu", "exiting", false));
-        see(roster, 3, SELF);
+    void shouldNotListANodeThatLeftGracefully() {
+        observe(roster, 0, SELF, UP);
+        observe(roster, 1, SELF, LEAVING);
+        observe(roster, 2, SELF, member("gpu", "exiting", false));
+        observe(roster, 3, SELF);
         assertThat(missing(roster)).isEmpty();
     }
 
     @Test
     void shouldNotListADrainedNodeThatIsSwitchedOff() {
-        see(roster, 0, SELF, UP);
+        observe(roster, 0, SELF, UP);
         roster.update(List.of(SELF, UP), Set.of("gpu"), 1);
-        see(roster, 2, SELF, SILENT);
-        see(roster, 3, SELF);
+        observe(roster, 2, SELF, UNREACHABLE);
+        observe(roster, 3, SELF);
         assertThat(missing(roster)).isEmpty();
     }
 
     @Test
     void shouldListANodeThatDoesNotRejoinWithinAMinuteOfARestart() {
-        see(roster, 0, SELF, UP);
+        observe(roster, 0, SELF, UP);
         NodeRoster next = restarted();
-        see(next, MINUTE);
-        see(next, 10 * MINUTE, SELF);
-        see(next, 11 * MINUTE - 1, SELF);
+        observe(next, MINUTE);
+        observe(next, 10 * MINUTE, SELF);
+        observe(next, 11 * MINUTE - 1, SELF);
         assertThat(missing(next)).containsExactly("gpu EXPECTED");
-        see(next, 11 * MINUTE, SELF);
+        observe(next, 11 * MINUTE, SELF);
         assertThat(missing(next)).containsExactly("gpu LOST");
     }
 
     @Test
     void shouldLearnFromAnotherControlNodeThatANodeLeftWhileThisOneWasDown() {
-        see(roster, 0, SELF, UP);
+        observe(roster, 0, SELF, UP);
         NodeRoster wasDown = restarted();
-        see(roster, 1, SELF, LEAVING);
-        see(roster, 2, SELF);
-        see(wasDown, MINUTE, SELF);
-        see(wasDown, 3 * MINUTE, SELF);
+        observe(roster, 1, SELF, LEAVING);
+        observe(roster, 2, SELF);
+        observe(wasDown, MINUTE, SELF);
+        observe(wasDown, 3 * MINUTE, SELF);
 
         roster.merge(wasDown.all());
         wasDown.merge(roster.all());
@@ -98,23 +98,23 @@ class NodeRosterTest {
     }
 
     @Test
-    void shouldBlameNoNodeWhileItsOwnNodeIsDowned() {
-        see(roster, 0, SELF, UP);
-        see(roster, 1, member("control", "down", true), SILENT);
-        see(roster, 2);
+    void shouldMarkNoNodeLostWhileItsOwnNodeIsDowned() {
+        observe(roster, 0, SELF, UP);
+        observe(roster, 1, member("control", "down", true), UNREACHABLE);
+        observe(roster, 2);
         assertThat(missing(restarted())).containsExactly("gpu EXPECTED");
     }
 
     @Test
     void shouldDropNodesThatLeftBeforeLostOnesWhenItIsFull() {
-        see(roster, 0, SELF, UP);
-        see(roster, 1, SELF, SILENT);
-        see(roster, 2, SELF);
+        observe(roster, 0, SELF, UP);
+        observe(roster, 1, SELF, UNREACHABLE);
+        observe(roster, 2, SELF);
         for (int i = 0; i < NodeRoster.MAX_NODES + 10; i++) {
-            see(roster, 3, SELF, member("slurm-" + i, "up", true));
-            see(roster, 3, SELF, member("slurm-" + i, "leaving", true));
+            observe(roster, 3, SELF, member("slurm-" + i, "up", true));
+            observe(roster, 3, SELF, member("slurm-" + i, "leaving", true));
         }
-        see(roster, 4, SELF);
+        observe(roster, 4, SELF);
         assertThat(roster.all()).hasSize(NodeRoster.MAX_NODES);
         assertThat(missing(roster)).containsExactly("gpu LOST");
     }

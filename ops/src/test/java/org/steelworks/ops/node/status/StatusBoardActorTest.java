@@ -108,16 +108,16 @@ class StatusBoardActorTest {
 
     @Test
     void shouldForgetWorkersAndActorsOfANodeThatIsGone() throws Exception {
-        ClusterView.Member one = new ClusterView.Member("pekko://a", "node-1", List.of("control"), "up", true);
+        ClusterView.Member control = new ClusterView.Member("pekko://a", "node-1", List.of("control"), "up", true);
         ClusterView.Member other = new ClusterView.Member("pekko://b", "node-2", List.of("data"), "up", true);
-        board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(one, other))));
+        board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(control, other))));
         board.tell(new StatusBoard.WorkerChanged(worker("node-1/w0", WorkerView.State.IDLE)));
         for (String node : List.of("node-1", "node-2")) {
             board.tell(new StatusBoard.ActorChanged(
                     new ActorView("/user/a", "feeder", node, ActorView.State.RUNNING, 0, 0, 1, null, 0, 0, 0)));
         }
 
-        board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(one))));
+        board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(control))));
         assertThat(snapshot().actors()).extracting(ActorView::node).containsExactly("node-1");
         assertThat(snapshot().workers()).hasSize(1);
 
@@ -132,8 +132,8 @@ class StatusBoardActorTest {
     }
 
     private static List<String> lost(ClusterStateSource state) throws Exception {
-        return state.snapshot().toCompletableFuture().get(20, TimeUnit.SECONDS).attentions().stream()
-                .filter(one -> one.kind() == Attention.Kind.NODE_LOST)
+        return state.snapshot().toCompletableFuture().get(20, TimeUnit.SECONDS).alerts().stream()
+                .filter(alert -> alert.kind() == Attention.Kind.NODE_LOST)
                 .map(Attention::subject)
                 .toList();
     }
@@ -151,7 +151,7 @@ class StatusBoardActorTest {
 
         source = StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir)), kit.system());
         assertThat(lost(source)).containsExactly("gpu-2");
-        assertThat(snapshot().attentions().get(0).sinceMs()).isEqualTo(START);
+        assertThat(snapshot().alerts().get(0).sinceMs()).isEqualTo(START);
         ClusterStateSource other =
                 StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-3", otherDir)), kit.system());
         await().atMost(DEADLINE).until(() -> lost(other).equals(List.of("gpu-2")));
@@ -240,7 +240,7 @@ class StatusBoardActorTest {
     }
 
     @Test
-    void shouldSayThatThereIsNoSchedulerUntilOneSpeaks() throws Exception {
+    void shouldAlertOnAMissingSchedulerUntilOneReports() throws Exception {
         AtomicLong now = new AtomicLong(START);
         Clock clock = new Clock() {
             @Override
@@ -259,12 +259,12 @@ class StatusBoardActorTest {
             }
         };
         source = StatusBoard.source(kit.spawn(StatusBoard.create(clock, "node-1", dir)), kit.system());
-        assertThat(snapshot().attentions()).isEmpty();
+        assertThat(snapshot().alerts()).isEmpty();
         SinkQueueWithCancel<StatusChange> queue = source.changes(START).runWith(Sink.queue(), kit.system());
 
         now.addAndGet(15_000);
 
-        assertThat(snapshot().attentions()).extracting(Attention::kind).containsExactly(Attention.Kind.NO_SCHEDULER);
+        assertThat(snapshot().alerts()).extracting(Attention::kind).containsExactly(Attention.Kind.NO_SCHEDULER);
         assertThat(next(queue).subject()).isEqualTo(Subject.ATTENTION);
         TestProbe<Receptionist.Listing> listings = kit.createTestProbe(Receptionist.Listing.class);
         listings.awaitAssert(DEADLINE, () -> {
@@ -281,7 +281,7 @@ class StatusBoardActorTest {
     }
 
     @Test
-    void shouldGiveReadersWhatTheyMissedAndThenWhatHappens() throws Exception {
+    void shouldReplayMissedChangesAndThenStreamNewOnes() throws Exception {
         board.tell(new StatusBoard.JobChanged(job("a", JobState.QUEUED)));
         board.tell(new StatusBoard.JobChanged(job("a", JobState.STARTING)));
 
@@ -296,14 +296,14 @@ class StatusBoardActorTest {
     }
 
     @Test
-    void shouldTellReadersOfAnEarlierBoardToReadEverythingAgain() throws Exception {
+    void shouldResetSubscribersOfAnEarlierBoard() throws Exception {
         SinkQueueWithCancel<StatusChange> queue = source.changes(START - 50_000).runWith(Sink.queue(), kit.system());
 
         assertThat(next(queue).subject()).isEqualTo(Subject.RESET);
     }
 
     @Test
-    void shouldDropReadersThatDoNotReadAndServeTheOthers() throws Exception {
+    void shouldDropStalledSubscribersAndServeTheOthers() throws Exception {
         TestProbe<StatusChange> fast = kit.createTestProbe(StatusChange.class);
         board.tell(new StatusBoard.Subscribe(START, fast.getRef()));
         SinkQueueWithCancel<StatusChange> slow = source.changes(START).runWith(Sink.queue(1), kit.system());

@@ -22,14 +22,14 @@ import org.steelworks.ops.run.files.RunNews;
 class BoardNewsTest {
 
     @Test
-    void shouldShowWhereAWorkerIsWhoseRunAnotherNodeCoordinates() {
+    void shouldReportTheProgressOfAWorkerInARemoteRun() {
         List<StatusBoard.Update> updates = new ArrayList<>();
-        BoardNews news = new BoardNews(updates::add, job -> {}, new Meters(), Clock.systemUTC());
+        BoardNews reporter = new BoardNews(updates::add, job -> {}, new Meters(), Clock.systemUTC());
         WorkerId worker = WorkerId.parse("n/w0");
 
-        news.slot(
+        reporter.slot(
                 new SlotStatus(worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", Reason.NONE, Instant.EPOCH, 0, 0, 0, 0));
-        news.slot(new SlotStatus(
+        reporter.slot(new SlotStatus(
                 worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", Reason.NONE, Instant.EPOCH, 0, 0, 4, 120));
 
         assertThat(updates.stream()
@@ -39,12 +39,12 @@ class BoardNewsTest {
     }
 
     @Test
-    void shouldSpellEventsAsTheirFileDoes() {
+    void shouldUseTheEventTypesOfTheEventsFile() {
         List<StatusBoard.Update> updates = new ArrayList<>();
-        BoardNews news = new BoardNews(updates::add, job -> {}, new Meters(), Clock.systemUTC());
+        BoardNews reporter = new BoardNews(updates::add, job -> {}, new Meters(), Clock.systemUTC());
 
         for (RunNotice.Type type : RunNotice.Type.values()) {
-            news.run(new RunNews.Noticed(
+            reporter.run(new RunNews.Noticed(
                     new RunId("r"), Instant.EPOCH, new RunNotice(type, 1, "", -1, Reason.plain("why"), Double.NaN)));
         }
 
@@ -57,7 +57,7 @@ class BoardNewsTest {
     }
 
     @Test
-    void shouldFeedMetersWithWhatWorkersCountAndHowLongCheckpointsTake() {
+    void shouldRecordWorkerCountersAndCheckpointDurations() {
         Meters meters = new Meters();
         long[] now = {1_000_000};
         Clock clock = new Clock() {
@@ -76,12 +76,12 @@ class BoardNewsTest {
                 return Instant.ofEpochMilli(now[0]);
             }
         };
-        List<String> cleaned = new ArrayList<>();
-        BoardNews news = new BoardNews(update -> {}, cleaned::add, meters, clock);
+        List<String> progressedJobs = new ArrayList<>();
+        BoardNews reporter = new BoardNews(update -> {}, progressedJobs::add, meters, clock);
         WorkerId worker = new WorkerId("node-1", 0);
 
         for (long[] counted : new long[][] {{1, 3, 10}, {1, 5, 12}, {2, 1, 7}}) {
-            news.slot(new SlotStatus(
+            reporter.slot(new SlotStatus(
                     worker,
                     SlotStatus.State.IN_RUN,
                     1,
@@ -96,11 +96,11 @@ class BoardNewsTest {
                     0));
         }
         RunId run = new RunId("r");
-        news.run(new RunNews.Stepped(run, new RunProgress(10, 0, 0, 0, 0, 1, 1)));
+        reporter.run(new RunNews.Stepped(run, new RunProgress(10, 0, 0, 0, 0, 1, 1)));
         now[0] += 2_500;
-        news.run(new RunNews.Noticed(
+        reporter.run(new RunNews.Noticed(
                 run, clock.instant(), RunNotice.of(RunNotice.Type.CHECKPOINT, 1, "", 10, "complete")));
-        news.run(new RunNews.Told(run, clock.instant(), RunNews.Told.PROGRESS, "", Reason.plain("half")));
+        reporter.run(new RunNews.Told(run, clock.instant(), RunNews.Told.PROGRESS, "", Reason.plain("half")));
 
         assertThat(meters.scrape(new ClusterSnapshot(
                         0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(),
@@ -108,6 +108,6 @@ class BoardNewsTest {
                 .contains("steel_stale_frames_total 6.0")
                 .contains("steel_native_arrays 7.0")
                 .contains("steel_checkpoint_seconds_sum 2.5");
-        assertThat(cleaned).containsExactly("r");
+        assertThat(progressedJobs).containsExactly("r");
     }
 }

@@ -10,17 +10,17 @@ import sun.misc.Signal;
 
 class EndSignalsTest {
     @Test
-    void shouldEndTheWorkWithTheSignalsExitCodeOnceOneHasCome() {
-        try (EndSignals signals = EndSignals.take()) {
+    void shouldThrowWithTheExitCodeAfterASignal() {
+        try (EndSignals signals = EndSignals.install()) {
             assertThatCode(signals::check).doesNotThrowAnyException();
 
             Signal.raise(new Signal("TERM"));
 
-            EndSignals.EndAsked asked = Awaitility.await()
+            EndSignals.EndAsked shutdown = Awaitility.await()
                     .until(
                             () -> catchThrowableOfType(EndSignals.EndAsked.class, signals::check),
                             found -> found != null);
-            assertThat(asked.exitCode()).isEqualTo(143);
+            assertThat(shutdown.exitCode()).isEqualTo(143);
         }
     }
 }

@@ -50,14 +50,14 @@ import org.steelworks.ops.run.files.RunRecipes;
 @Timeout(60)
 class HubJobsTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final String REST = "data: {train: [{path: rows.jsonl}]}, train: {global_batch: 8}}";
     private static final String SFT = "{kind: sft, model: {init: acme/tiny}, " + REST;
 
     @TempDir
     Path folder;
 
-    private final CountDownLatch go = new CountDownLatch(1);
+    private final CountDownLatch releaseHub = new CountDownLatch(1);
     private LocalHub server;
     private Map<String, byte[]> files;
     private HubSettings settings;
@@ -83,8 +83,8 @@ class HubJobsTest {
         KIT.shutdownTestKit();
     }
 
-    private Recipe read(RecipeReader with, String text) {
-        return with.read(text, "recipe", folder, Overrides.none());
+    private Recipe read(RecipeReader recipeReader, String text) {
+        return recipeReader.read(text, "recipe", folder, Overrides.none());
     }
 
     @Test
@@ -106,14 +106,14 @@ class HubJobsTest {
 
     @Test
     void aRunResumesWithALocalCopyButNotWithAnotherCommit() {
-        FixedRecipeKeys run = science(SFT);
+        FixedRecipeKeys run = fixedKeys(SFT);
         server.push("main", SECOND, files);
-        assertThat(science(SFT.replace(NAME, "model")).differences(run)).isEmpty();
-        assertThat(science(SFT).differences(run))
+        assertThat(fixedKeys(SFT.replace(NAME, "model")).differences(run)).isEmpty();
+        assertThat(fixedKeys(SFT).differences(run))
                 .containsExactly("model.init is " + NAME + "@" + SECOND + ", the run has " + NAME + "@" + FIRST);
     }
 
-    private FixedRecipeKeys science(String text) {
+    private FixedRecipeKeys fixedKeys(String text) {
         return reader.fixedKeys(read(reader, text).resolvedYaml(), "resolved", folder);
     }
 
@@ -163,15 +163,15 @@ class HubJobsTest {
     void aBusyHubDoesNotMakeARecipeInvalid() {
         server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "900");
         TestProbe<JobAnswer> answers = KIT.createTestProbe();
-        scheduler(KIT.createTestProbe(), SOON).tell(submit(SFT, answers));
-        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, SOON).cause())
+        scheduler(KIT.createTestProbe(), TIMEOUT).tell(submit(SFT, answers));
+        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, TIMEOUT).cause())
                 .isEqualTo(JobAnswer.Cause.UNAVAILABLE);
     }
 
     @Test
     void theSchedulerAnswersOthersWhileTheHubIsSlow() {
         server.fault = exchange -> {
-            go.await();
+            releaseHub.await();
             return false;
         };
         TestProbe<JobScheduler.Command> scheduled = KIT.createTestProbe();
@@ -180,20 +180,20 @@ class HubJobsTest {
         JobScheduler.Get get = new JobScheduler.Get(new JobId("sft-0001"), answers.ref());
 
         scheduler(scheduled, Duration.ofMillis(50)).tell(submit);
-        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, SOON).cause())
+        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, TIMEOUT).cause())
                 .isEqualTo(JobAnswer.Cause.UNAVAILABLE);
 
-        ActorRef<JobScheduler.Command> scheduler = scheduler(scheduled, SOON);
+        ActorRef<JobScheduler.Command> scheduler = scheduler(scheduled, TIMEOUT);
         scheduler.tell(submit);
         scheduler.tell(get);
-        scheduled.expectMessage(SOON, get);
-        go.countDown();
-        scheduled.expectMessage(SOON, submit);
+        scheduled.expectMessage(TIMEOUT, get);
+        releaseHub.countDown();
+        scheduled.expectMessage(TIMEOUT, submit);
         assertThat(read(reader.withHub(Hub.cacheOnly(settings)), SFT).resolvedYaml())
                 .contains(FIRST);
 
         scheduler.tell(submit(SFT.replace(NAME, NAME + "@v9"), answers));
-        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, SOON).reason())
+        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, TIMEOUT).reason())
                 .contains("model.init", "no revision v9");
     }
 
@@ -202,30 +202,30 @@ class HubJobsTest {
     }
 
     private ActorRef<JobScheduler.Command> scheduler(TestProbe<JobScheduler.Command> probe, Duration limit) {
-        return KIT.spawn(HubLookups.before(
+        return KIT.spawn(HubLookups.wrap(
                 Behaviors.monitor(JobScheduler.Command.class, probe.ref(), Behaviors.ignore()), settings, limit));
     }
 
     @Test
-    void aJobCanBeStoppedWhileItDownloadsAndRunsOnceAllIsThere() {
+    void aJobCanBeStoppedDuringItsDownloadAndRunsAfterIt() {
         server.fault = exchange -> {
             if (server.asksForWeights(exchange)) {
-                go.await();
+                releaseHub.await();
             }
             return false;
         };
         TestProbe<RunUpdate> updates = KIT.createTestProbe();
         TestProbe<RunCommand> run = KIT.createTestProbe();
         ActorRef<RunCommand> first = download(FIRST, updates, run);
-        assertThat(updates.expectMessageClass(RunUpdate.Waiting.class, SOON).reason())
+        assertThat(updates.expectMessageClass(RunUpdate.Waiting.class, TIMEOUT).reason())
                 .startsWith("downloading " + NAME);
         first.tell(new RunCommand.Stop());
         assertThat(result(updates)).isEqualTo(new RunUpdate.Stopped(3));
         KIT.stop(first);
 
         download(FIRST, updates, run).tell(new RunCommand.Scale(2));
-        go.countDown();
-        run.expectMessage(SOON, new RunCommand.Scale(2));
+        releaseHub.countDown();
+        run.expectMessage(TIMEOUT, new RunCommand.Scale(2));
         assertThat(new Hub(settings, HubProgress.NONE)
                         .folder(new HubName(NAME, FIRST))
                         .resolve(LocalHub.WEIGHTS))
@@ -244,19 +244,19 @@ class HubJobsTest {
         TestProbe<JobScheduler.Command> scheduled = KIT.createTestProbe();
         TestProbe<JobAnswer> answers = KIT.createTestProbe();
         JobOwner ada = new JobOwner("ada", 0, 0, "1", true);
-        scheduler(scheduled, SOON)
+        scheduler(scheduled, TIMEOUT)
                 .tell(new JobScheduler.Submit(
                         null, SFT, "recipe", folder.toString(), null, null, 0, ada, answers.ref()));
-        scheduled.expectMessageClass(JobScheduler.Submit.class, SOON);
+        scheduled.expectMessageClass(JobScheduler.Submit.class, TIMEOUT);
 
         TestProbe<RunCommand> run = KIT.createTestProbe();
         download(FIRST, KIT.createTestProbe(), run, true).tell(new RunCommand.Scale(2));
-        run.expectMessage(SOON, new RunCommand.Scale(2));
+        run.expectMessage(TIMEOUT, new RunCommand.Scale(2));
         assertThat(server.downloads()).isNotEmpty();
         assertThat(server.seen).extracting(LocalHub.Seen::authorization).containsOnlyNulls();
 
         download(SECOND, KIT.createTestProbe(), run, false);
-        await().atMost(SOON)
+        await().atMost(TIMEOUT)
                 .until(() -> server.seen.stream().anyMatch(seen -> "Bearer marker".equals(seen.authorization())));
     }
 
@@ -277,7 +277,7 @@ class HubJobsTest {
     }
 
     private static RunUpdate result(TestProbe<RunUpdate> updates) {
-        RunUpdate update = updates.receiveMessage(SOON);
+        RunUpdate update = updates.receiveMessage(TIMEOUT);
         return update instanceof RunUpdate.Waiting ? result(updates) : update;
     }
 }

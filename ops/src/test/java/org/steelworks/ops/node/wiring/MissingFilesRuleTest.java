@@ -16,7 +16,7 @@ class MissingFilesRuleTest {
                     true));
 
     @Test
-    void shouldRefuseAllOfItInAClusterOfOneNode() {
+    void shouldRefuseAllMissingFilesOnASingleNode() {
         var found = new MissingFilesRule("node-1", false, false).decide(MISSING);
 
         assertThat(found.missing())

@@ -30,7 +30,7 @@ class NodeApiTest {
     }
 
     @Test
-    void shouldNameTheSettingThatNoServerCanHave() {
+    void shouldNameAnInvalidSetting() {
         assertThatThrownBy(() -> check(with(Map.of("steel.http.host", "0.0.0.0"))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("steel.http.host is 0.0.0.0")
@@ -44,7 +44,7 @@ class NodeApiTest {
             try (ServerSocket probe = new ServerSocket()) {
                 probe.bind(new InetSocketAddress(http.bind(), http.port()));
             } catch (IOException e) {
-                throw NodeApi.unbound(http, e);
+                throw NodeApi.bindFailure(http, e);
             }
         }
     }

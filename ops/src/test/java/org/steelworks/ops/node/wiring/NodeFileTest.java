@@ -32,11 +32,11 @@ class NodeFileTest {
 
         assertThat(file.isControl()).isFalse();
         assertThat(file.config().getInt("steel.data.threads")).isEqualTo(4);
-        assertThat(NodeFeed.copies(file.config()).here(Path.of("/corpus/s.bin")))
+        assertThat(NodeFeed.copies(file.config()).localPath(Path.of("/corpus/s.bin")))
                 .isEqualTo(Path.of("/ssd/corpus/s.bin"));
         assertThat(file.config().getString("steel.node.dir"))
                 .isEqualTo(folder.resolve("files").toString());
-        assertThat(file.described()).isEqualTo("data-2 [data] at 127.0.0.1:7702, joins 127.0.0.1:7701");
+        assertThat(file.description()).isEqualTo("data-2 [data] at 127.0.0.1:7702, joins 127.0.0.1:7701");
     }
 
     @Test
@@ -69,7 +69,7 @@ class NodeFileTest {
                 "steel.cluster.seed-nodes = [] | line 3: steel.node.roles: a node without the role control must join a control node",
                 "steel.node.host = 192.0.2.1 | nodes require TLS on addresses other than loopback",
             })
-    void shouldRefuseWithPlaceAndAdvice(String line, String message) {
+    void shouldRejectWithLocationAndAdvice(String line, String message) {
         assertThatThrownBy(() -> read(
                         "steel.node.name = data-2",
                         "steel.cluster.seed-nodes = [\"127.0.0.1:7701\"]",
@@ -80,7 +80,7 @@ class NodeFileTest {
     }
 
     @Test
-    void shouldAskForWhatEveryNodeSetsItself() {
+    void shouldRequireThePerNodeKeys() {
         assertThatThrownBy(() -> read("steel.node.name = a", "steel.node.roles = [control]"))
                 .hasMessageContaining("the key steel.node.dir is missing");
         assertThatThrownBy(() -> read("steel.node {", "  name = a,, }")).hasMessageContaining("node.conf: 2");

@@ -137,9 +137,9 @@ class SubmittedFilesTest {
                 .contains(outside.toString(), "not among the job's checked inputs");
     }
 
-    private static JobView awaitJob(JobId id, Predicate<JobView> wanted) {
+    private static JobView awaitJob(JobId id, Predicate<JobView> condition) {
         return await().atMost(Duration.ofSeconds(60))
-                .until(() -> ((JobAnswer.Found) node.ask(replyTo -> new JobScheduler.Get(id, replyTo))).job(), wanted);
+                .until(() -> ((JobAnswer.Found) node.ask(replyTo -> new JobScheduler.Get(id, replyTo))).job(), condition);
     }
 
     private static String sft(Path init, Path data) {

@@ -53,7 +53,7 @@ class ChildTasksTest {
         public Object run(TaskProgress progress) throws IOException {
             new FileOutputStream(FileDescriptor.out).write("output of native code".getBytes(StandardCharsets.UTF_8));
             progress.activity("reading rows.xlsx");
-            return value instanceof Act act ? act.perform() : value;
+            return value instanceof Act action ? action.perform() : value;
         }
     }
 
@@ -169,8 +169,8 @@ class ChildTasksTest {
         "LARGE_RESULT, limit of 16 MiB",
         "CRASH, last words"
     })
-    void shouldFailOnlyTheTaskThatExceedsALimit(String act, String message) throws IOException {
-        assertThatThrownBy(() -> tasks.run(new Echo(Act.valueOf(act))))
+    void shouldFailOnlyTheTaskThatExceedsALimit(String action, String message) throws IOException {
+        assertThatThrownBy(() -> tasks.run(new Echo(Act.valueOf(action))))
                 .isInstanceOf(TaskAborted.class)
                 .hasMessageStartingWith("reading rows.xlsx ")
                 .hasMessageContaining(message);

@@ -60,19 +60,19 @@ class ActorHealthActorTest {
         kit.shutdownTestKit();
     }
 
-    private ActorView awaitView(Predicate<ActorView> wanted) {
+    private ActorView awaitView(Predicate<ActorView> condition) {
         return await().atMost(Duration.ofSeconds(20))
                 .until(
                         () -> source.snapshot().toCompletableFuture().get(20, TimeUnit.SECONDS).actors().stream()
                                 .filter(view -> view.path().equals("/user/smelter"))
-                                .filter(wanted)
+                                .filter(condition)
                                 .findFirst(),
                         Optional::isPresent)
                 .orElseThrow();
     }
 
     @Test
-    void shouldTellProgressFailureAndRestarts() {
+    void shouldReportProgressFailuresAndRestarts() {
         long before = System.currentTimeMillis();
         actor.tell("work");
         assertThat(awaitView(view -> view.progressMs() > 0).progressMs()).isGreaterThanOrEqualTo(before);
@@ -88,7 +88,7 @@ class ActorHealthActorTest {
     }
 
     @Test
-    void shouldTellWhatWaitsInTheMailboxOfABusyActor() {
+    void shouldReportTheMailboxSizeOfABusyActor() {
         actor.tell("hold");
         for (int i = 0; i < 25; i++) {
             actor.tell("work");
@@ -102,7 +102,7 @@ class ActorHealthActorTest {
     }
 
     @Test
-    void shouldTellTheEnd() {
+    void shouldReportAStoppedActor() {
         actor.tell("end");
 
         awaitView(view -> view.state() == ActorView.State.STOPPED);

@@ -13,7 +13,7 @@ class CudaDevicesTest {
     private Path files;
 
     @Test
-    void shouldGiveSlotsTheDevicesInTurn() throws IOException {
+    void shouldAssignDevicesRoundRobin() throws IOException {
         for (String name : new String[] {"nvidia0", "nvidia1", "nvidiactl", "nvidia-uvm", "null"}) {
             Files.createFile(files.resolve(name));
         }
@@ -26,7 +26,7 @@ class CudaDevicesTest {
     }
 
     @Test
-    void shouldNameDevicesByUuidWhereTheDriverTellsAll() throws IOException {
+    void shouldUseUuidsIfTheDriverReportsAll() throws IOException {
         Path gpus = files.resolve("gpus");
         for (int minor : new int[] {10, 2, 5}) {
             Files.writeString(
@@ -42,7 +42,7 @@ class CudaDevicesTest {
     }
 
     @Test
-    void shouldKeepToTheDevicesThatTheNodeMaySee() {
+    void shouldRespectCudaVisibleDevices() {
         CudaDevices devices = CudaDevices.of("3, GPU-5a", files, files.resolve("gpus"));
 
         assertThat(devices.environment(1)).containsEntry("CUDA_VISIBLE_DEVICES", "GPU-5a");
@@ -50,7 +50,7 @@ class CudaDevicesTest {
     }
 
     @Test
-    void shouldLeaveTheEnvironmentAloneWhereThereIsNoDevice() {
+    void shouldSetNoVariablesWithoutADevice() {
         assertThat(CudaDevices.of(null, files, files.resolve("gpus")).environment(0))
                 .isEmpty();
         assertThat(CudaDevices.of("", files, files.resolve("gpus")).environment(0))

@@ -9,7 +9,7 @@ import org.steelworks.ops.node.status.NodeReader;
 
 class MachineTextTest {
     @Test
-    void shouldReadHowBusyTheCoresWereBetweenTwoLooks() {
+    void shouldComputeCpuUtilizationBetweenTwoSamples() {
         MachineText.Ticks before = MachineText.ticks("cpu  100 0 50 800 50 0 0 0 7 7\ncpu0 1 2 3 4\n");
         MachineText.Ticks after = MachineText.ticks("cpu  160 10 60 860 60 0 0 0 9 9\n");
 

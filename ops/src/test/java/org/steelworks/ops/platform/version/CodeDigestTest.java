@@ -50,7 +50,7 @@ class CodeDigestTest {
     }
 
     @Test
-    void shouldDifferWhereAFileDoes() throws IOException {
+    void shouldDifferIfAFileDiffers() throws IOException {
         assertThat(CodeDigest.files(jar("a.jar", "A.class", "one")))
                 .isNotEqualTo(CodeDigest.files(jar("b.jar", "A.class", "two")));
         assertThat(CodeDigest.ofThisProgram()).matches("[0-9a-f]{8}").isEqualTo(CodeDigest.ofThisProgram());

@@ -79,7 +79,7 @@ class HubTest {
         return hub(variables).fetch(HubName.parse(name).orElseThrow(), HubPart.MODEL);
     }
 
-    private AbstractThrowableAssert<?, ?> refused(String name, String... variables) {
+    private AbstractThrowableAssert<?, ?> assertFetchFails(String name, String... variables) {
         return assertThatThrownBy(() -> fetch(name, variables)).isInstanceOf(HubException.class);
     }
 
@@ -138,7 +138,7 @@ class HubTest {
         assertThat(hub().fetch(name, HubPart.CONFIG).toFile().list()).containsExactly("config.json");
         assertThat(hub().fetch(name, HubPart.TOKENIZER).toFile().list())
                 .containsExactlyInAnyOrder("config.json", "vocab.json", "merges.txt", "tokenizer_config.json");
-        refused(NAME, "HF_HUB_OFFLINE", "1").hasMessageContainingAll("no complete copy", "unset HF_HUB_OFFLINE");
+        assertFetchFails(NAME, "HF_HUB_OFFLINE", "1").hasMessageContainingAll("no complete copy", "unset HF_HUB_OFFLINE");
     }
 
     @Test
@@ -156,11 +156,11 @@ class HubTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"../../x.safetensors", "sub/x.safetensors", "run.py"})
-    void anIndexNamesNothingButWeightsBesideIt(String name) {
+    void anIndexMayNameOnlyTopLevelWeightFiles(String name) {
         files.put(name, weights);
         files.put(RepositoryFiles.INDEX, ("{\"weight_map\": {\"x\": \"" + name + "\"}}").getBytes(UTF_8));
         server.push("main", FIRST, files);
-        refused(NAME).hasMessageContaining("must name only safetensors files");
+        assertFetchFails(NAME).hasMessageContaining("must name only safetensors files");
         assertThat(server.seen).noneMatch(request -> request.path().endsWith(name));
     }
 
@@ -181,36 +181,36 @@ class HubTest {
         server.close();
         assertThat(fetch(NAME)).isEqualTo(second);
         assertThat(notes).singleElement().asString().contains("Using the cached " + NAME + "@" + SECOND);
-        refused("acme/other").hasMessageContainingAll("cannot be reached at 127.0.0.1", "HF_ENDPOINT");
+        assertFetchFails("acme/other").hasMessageContainingAll("cannot be reached at 127.0.0.1", "HF_ENDPOINT");
     }
 
     @Test
-    void theTokenStaysWithTheHub() throws IOException {
+    void sendsTheTokenOnlyToTheHub() throws IOException {
         Files.writeString(Files.createDirectories(folder.resolve("home")).resolve("token"), "stored\n");
         fetch(NAME);
-        assertThat(server.seen).anyMatch(Seen::cdn).allSatisfy(one -> assertThat(one.authorization())
-                .isEqualTo(one.cdn() ? null : "Bearer stored"));
+        assertThat(server.seen).anyMatch(Seen::cdn).allSatisfy(request -> assertThat(request.authorization())
+                .isEqualTo(request.cdn() ? null : "Bearer stored"));
         server.seen.clear();
         fetch(NAME, "HF_TOKEN", "given");
         assertThat(server.seen).extracting(Seen::authorization).containsExactly("Bearer given");
-        refused("acme/other", "HF_TOKEN", "se\ncret").hasMessageNotContaining("cret");
+        assertFetchFails("acme/other", "HF_TOKEN", "se\ncret").hasMessageNotContaining("cret");
     }
 
     @Test
-    void saysWhyARepositoryCannotBeRead() {
-        refused("acme/tinny").hasMessageContainingAll("no public model", "check the spelling", "set HF_TOKEN");
-        refused(NAME + "@v9").hasMessageContaining("has no revision v9");
-        refused(NAME, "HF_ENDPOINT", "mirror.example").hasMessageContaining("HF_ENDPOINT is not an http");
+    void reportsWhyARepositoryCannotBeRead() {
+        assertFetchFails("acme/tinny").hasMessageContainingAll("no public model", "check the spelling", "set HF_TOKEN");
+        assertFetchFails(NAME + "@v9").hasMessageContaining("has no revision v9");
+        assertFetchFails(NAME, "HF_ENDPOINT", "mirror.example").hasMessageContaining("HF_ENDPOINT is not an http");
         server.style = Style.NOWHERE;
-        refused(NAME).hasMessageContaining("cannot be verified");
+        assertFetchFails(NAME).hasMessageContaining("cannot be verified");
         server.style = Style.LISTING;
         server.fault = exchange -> exchange.getRequestURI().getPath().contains("/resolve/")
                 && LocalHub.refuse(exchange, 401, "X-Error-Code", "GatedRepo");
-        refused(NAME).hasMessageContainingAll("is gated", "request access", "HF_TOKEN");
+        assertFetchFails(NAME).hasMessageContainingAll("is gated", "request access", "HF_TOKEN");
         server.fault = exchange -> LocalHub.send(exchange, "<html>Log in</html>".getBytes(UTF_8), 99);
-        refused(NAME).hasMessageContaining("does not answer like a Hugging Face hub");
+        assertFetchFails(NAME).hasMessageContaining("does not answer like a Hugging Face hub");
         server.fault = exchange -> LocalHub.refuse(exchange, 302, "Location", "/again");
-        refused(NAME).hasMessageContaining("redirects in a circle");
+        assertFetchFails(NAME).hasMessageContaining("redirects in a circle");
     }
 
     @ParameterizedTest
@@ -218,12 +218,12 @@ class HubTest {
     void refusesOtherWeightsBeforeAnyDownload(String name, String reason) {
         files.put(name, files.remove(WEIGHTS));
         server.push("main", FIRST, files);
-        refused(NAME).hasMessageContaining(reason);
+        assertFetchFails(NAME).hasMessageContaining(reason);
         assertThat(server.downloads()).isEmpty();
     }
 
     @Test
-    void fetchesAnAdapterOnlyForThoseWhoTakeOne() throws HubException {
+    void fetchesAnAdapterOnlyIfTheCallerAcceptsOne() throws HubException {
         files.put("adapter_model.safetensors", files.remove(WEIGHTS));
         files.put("adapter_config.json", "{}".getBytes(UTF_8));
         server.push("main", FIRST, files);
@@ -231,25 +231,25 @@ class HubTest {
         assertComplete(hub().fetchModelOrAdapter(HubName.parse(NAME).orElseThrow()));
         assertComplete(hub("HF_HUB_OFFLINE", "1")
                 .fetchModelOrAdapter(HubName.parse(NAME).orElseThrow()));
-        refused(NAME).hasMessageContaining("an adapter");
+        assertFetchFails(NAME).hasMessageContaining("an adapter");
     }
 
     @Test
     void refusesAnUnsupportedModelBeforeItsWeights() {
         files.put("config.json", "{\"model_type\": \"bert\"}".getBytes(UTF_8));
         server.push("main", FIRST, files);
-        refused(NAME).hasMessageContaining("config.json");
+        assertFetchFails(NAME).hasMessageContaining("config.json");
         assertThat(rangesOfWeights()).isEmpty();
     }
 
     @Test
     void waitsOutARateLimitOrSaysHowLongItLasts() throws IOException {
         server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "0");
-        refused(NAME).hasMessageContainingAll("HTTP 429", "try again later", "HF_TOKEN");
+        assertFetchFails(NAME).hasMessageContainingAll("HTTP 429", "try again later", "HF_TOKEN");
         server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "900");
-        refused(NAME).hasMessageContaining("try again in 900 s");
+        assertFetchFails(NAME).hasMessageContaining("try again in 900 s");
         server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=600, \"day\";r=5;t=9000");
-        refused(NAME).hasMessageContaining("try again in 601 s");
+        assertFetchFails(NAME).hasMessageContaining("try again in 601 s");
         AtomicInteger requests = new AtomicInteger();
         server.fault =
                 exchange -> requests.getAndIncrement() % 3 == 0 && LocalHub.refuse(exchange, 429, "Retry-After", "0");
@@ -282,11 +282,11 @@ class HubTest {
     void aPartialFileIsKeptButNeverUsed() throws IOException {
         server.fault = exchange -> server.asksForWeights(exchange)
                 && LocalHub.send(exchange, weights, exchange.getRequestHeaders().containsKey("Range") ? 0 : 1000);
-        refused(NAME).hasMessageContainingAll("broke during the download of " + WEIGHTS, "run the command again");
+        assertFetchFails(NAME).hasMessageContainingAll("broke during the download of " + WEIGHTS, "run the command again");
         assertThat(partialFiles()).extracting(File::length).containsExactly(1000L);
-        refused(NAME);
+        assertFetchFails(NAME);
         assertThat(partialFiles()).hasSize(1);
-        refused(NAME + "@" + FIRST, "HF_HUB_OFFLINE", "1").hasMessageContaining("no complete copy");
+        assertFetchFails(NAME + "@" + FIRST, "HF_HUB_OFFLINE", "1").hasMessageContaining("no complete copy");
 
         server.fault = exchange -> false;
         server.seen.clear();
@@ -296,7 +296,7 @@ class HubTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void startsAgainWhereThePartialFileIsWrongOrRangesAreIgnored(boolean ignoresRanges) throws IOException {
+    void restartsIfThePartialFileIsCorruptOrRangesAreIgnored(boolean ignoresRanges) throws IOException {
         Files.createDirectories(partial.getParent());
         Files.write(partial, new byte[1000]);
         server.fault = exchange -> {
@@ -316,15 +316,15 @@ class HubTest {
         byte[] wrong = Arrays.copyOf(weights, weights.length + extra);
         wrong[wrong.length - 1]++;
         server.fault = exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, wrong, wrong.length);
-        refused(NAME).hasMessageContaining("another size or checksum");
+        assertFetchFails(NAME).hasMessageContaining("another size or checksum");
         assertThat(partialFiles()).isEmpty();
         assertThat(repository.resolve("snapshots/" + FIRST + "/" + WEIGHTS)).doesNotExist();
     }
 
     @Test
-    void saysThatTheCacheIsUnwritableOrFull() throws IOException {
+    void reportsAnUnwritableOrFullCache() throws IOException {
         Files.createDirectories(partial.resolveSibling(LocalHub.checksum(WEIGHTS, weights)));
-        refused(NAME).hasMessageContainingAll("cannot be written", "Is a directory", "HF_HOME");
+        assertFetchFails(NAME).hasMessageContainingAll("cannot be written", "Is a directory", "HF_HOME");
 
         server.style = Style.HEADERS;
         server.fault = exchange -> {
@@ -332,7 +332,7 @@ class HubTest {
             return exchange.getRequestMethod().equals("HEAD")
                     && LocalHub.refuse(exchange, 302, "X-Linked-Size", "9000000000000000");
         };
-        refused(NAME).hasMessageContainingAll("needs 9000000.00 GB", "free some space");
+        assertFetchFails(NAME).hasMessageContainingAll("needs 9000000.00 GB", "free some space");
     }
 
     @Test
@@ -344,13 +344,13 @@ class HubTest {
             }
             return false;
         };
-        FutureTask<Path> one = new FutureTask<>(() -> fetch(NAME));
+        FutureTask<Path> first = new FutureTask<>(() -> fetch(NAME));
         FutureTask<Path> other = new FutureTask<>(() -> fetch(NAME));
-        new Thread(one).start();
+        new Thread(first).start();
         new Thread(other).start();
         Awaitility.await().until(() -> notes.contains("Waiting for another process that downloads " + WEIGHTS));
         go.countDown();
-        assertComplete(one.get());
+        assertComplete(first.get());
         assertComplete(other.get());
         assertThat(server.downloads()).hasSameSizeAs(files.keySet());
     }
@@ -362,7 +362,7 @@ class HubTest {
         Process holder = new ProcessBuilder("flock", lock.toString(), "sh", "-c", "echo; cat").start();
         try {
             assertThat(holder.getInputStream().read()).isEqualTo('\n');
-            assertThat(BlobLock.tryTake(lock)).isEmpty();
+            assertThat(BlobLock.tryAcquire(lock)).isEmpty();
         } finally {
             holder.getOutputStream().close();
             holder.waitFor();
@@ -410,7 +410,7 @@ class HubTest {
         String[] variables = {"HF_TOKEN", "given", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"};
         fetch(NAME, variables);
         assertThat(server.seen).extracting(Seen::authorization).containsOnlyNulls();
-        refused("acme/private", variables).hasMessageContaining("unset HF_HUB_DISABLE_IMPLICIT_TOKEN");
+        assertFetchFails("acme/private", variables).hasMessageContaining("unset HF_HUB_DISABLE_IMPLICIT_TOKEN");
     }
 
     @Test
@@ -427,7 +427,7 @@ class HubTest {
     }
 
     @Test
-    void twoDownloadsSucceedWhereTheLockExcludesNobody() throws Exception {
+    void twoDownloadsSucceedWithoutAWorkingLock() throws Exception {
         FutureTask<Path> other = new FutureTask<>(() -> fetch(NAME));
         AtomicInteger requests = new AtomicInteger();
         server.fault = exchange -> {

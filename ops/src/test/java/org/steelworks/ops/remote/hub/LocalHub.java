@@ -114,11 +114,11 @@ public final class LocalHub implements AutoCloseable {
                 + server.getAddress().getPort();
     }
 
-    /** Settings for this hub with a cache in {@code home}. {@code more} holds alternating variable names and values. */
-    public HubSettings settings(Path home, String... more) {
+    /** Settings for this hub with a cache in {@code home}. {@code extraVariables} holds alternating variable names and values. */
+    public HubSettings settings(Path home, String... extraVariables) {
         Map<String, String> variables = new HashMap<>(Map.of("HF_HOME", home.toString(), "HF_ENDPOINT", url()));
-        for (int i = 0; i < more.length; i += 2) {
-            variables.put(more[i], more[i + 1]);
+        for (int i = 0; i < extraVariables.length; i += 2) {
+            variables.put(extraVariables[i], extraVariables[i + 1]);
         }
         return new HubSettings(variables, Duration.ofMillis(1));
     }
@@ -126,8 +126,8 @@ public final class LocalHub implements AutoCloseable {
     /** The requests for the bytes of files, after redirects. */
     public List<Seen> downloads() {
         return seen.stream()
-                .filter(one -> one.method().equals("GET") && one.path().contains("/resolve/"))
-                .filter(one -> one.cdn() || !one.path().endsWith(".safetensors"))
+                .filter(request -> request.method().equals("GET") && request.path().contains("/resolve/"))
+                .filter(request -> request.cdn() || !request.path().endsWith(".safetensors"))
                 .toList();
     }
 
@@ -186,9 +186,9 @@ public final class LocalHub implements AutoCloseable {
 
     private void file(HttpExchange exchange, String name, byte[] bytes, boolean isCdn) throws IOException {
         var headers = exchange.getResponseHeaders();
-        boolean states = style == Style.LISTING || style == Style.HEADERS;
+        boolean sendsChecksums = style == Style.LISTING || style == Style.HEADERS;
         if (name.endsWith(".safetensors") && !isCdn) {
-            if (states) {
+            if (sendsChecksums) {
                 headers.add("X-Linked-Etag", '"' + checksum(name, bytes) + '"');
                 headers.add("X-Linked-Size", String.valueOf(bytes.length));
             }
@@ -198,7 +198,7 @@ public final class LocalHub implements AutoCloseable {
                     "Location",
                     url(cdn) + exchange.getRequestURI().getRawPath());
         } else if (exchange.getRequestMethod().equals("HEAD")) {
-            if (states) {
+            if (sendsChecksums) {
                 headers.add("ETag", "W/\"" + checksum(name, bytes) + '"');
             }
             refuse(exchange, 200, "Content-Length", String.valueOf(bytes.length));

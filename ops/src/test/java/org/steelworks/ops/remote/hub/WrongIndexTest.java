@@ -24,7 +24,7 @@ class WrongIndexTest {
 
     @Test
     void readsOrRefusesAnyIndex(@TempDir Path folder, Random random) throws Exception {
-        reader(folder).give(500, random);
+        reader(folder).run(500, random);
     }
 
     private static WrongInputs reader(Path folder) {

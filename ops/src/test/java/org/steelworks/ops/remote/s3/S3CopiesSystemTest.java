@@ -164,11 +164,11 @@ class S3CopiesSystemTest {
     }
 
     /** The file names of the matching requests since the last call. */
-    private List<String> names(Predicate<Request> wanted) {
+    private List<String> names(Predicate<Request> filter) {
         List<Request> requests = proxy.requests();
         proxy.reset();
         return requests.stream()
-                .filter(wanted)
+                .filter(filter)
                 .map(request -> request.path().replaceFirst(".*/", ""))
                 .toList();
     }

@@ -115,7 +115,7 @@ public final class S3Server {
     public S3Url newBucket() {
         S3Url url = new S3Url("bucket-" + buckets.incrementAndGet(), "");
         try (Requests requests = new Requests(settings())) {
-            requests.once(url, client -> client.createBucket(create -> create.bucket(url.bucket())));
+            requests.sendOnce(url, client -> client.createBucket(create -> create.bucket(url.bucket())));
             return url;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -48,22 +48,22 @@ class MetricsFilesTest {
         for (int i = 1; i <= 4000; i++) {
             append(i);
         }
-        MetricsHistory whole = new MetricsHistory(file);
-        whole.refresh();
-        whole.saveBookmark();
+        MetricsHistory uninterrupted = new MetricsHistory(file);
+        uninterrupted.refresh();
+        uninterrupted.saveBookmark();
         Files.writeString(file, "?", StandardOpenOption.WRITE);
         for (int i = 4001; i <= 4200; i++) {
             append(i);
         }
         MetricsHistory resumed = new MetricsHistory(file);
         resumed.refresh();
-        whole.refresh();
+        uninterrupted.refresh();
 
-        assertThat(resumed.points()).startsWith(step(1)).isEqualTo(whole.points());
+        assertThat(resumed.points()).startsWith(step(1)).isEqualTo(uninterrupted.points());
     }
 
     @Test
-    void shouldFindWhereTensorBoardContinuesFromTheEndsOfTheFiles() throws IOException {
+    void shouldFindTheResumeStepFromTheEndsOfTheFiles() throws IOException {
         Path board = folder.resolve("tensorboard");
         try (TensorBoardFile events = TensorBoardFile.create(board, "host", Clock.systemUTC())) {
             for (int i = 1; i <= 1000; i++) {
@@ -74,9 +74,9 @@ class MetricsFilesTest {
             }
         }
         // a power cut leaves a torn record and zeros
-        Path written = Disk.list(board).get(0);
-        byte[] bytes = Files.readAllBytes(written);
-        Files.write(written, Arrays.copyOf(Arrays.copyOf(bytes, bytes.length - 30), bytes.length + 20_000));
+        Path eventFile = Disk.list(board).get(0);
+        byte[] bytes = Files.readAllBytes(eventFile);
+        Files.write(eventFile, Arrays.copyOf(Arrays.copyOf(bytes, bytes.length - 30), bytes.length + 20_000));
         assertThat(TensorBoardSteps.last(board)).isEqualTo(900);
 
         List<StepMetrics> read = new ArrayList<>();
@@ -88,7 +88,7 @@ class MetricsFilesTest {
     }
 
     @Test
-    void shouldGiveTheFieldsOfTheContractInOrder() {
+    void shouldWriteFieldsInTheDocumentedOrder() {
         assertThat(StepMetricsJson.object(step(1)).toString())
                 .isEqualTo("{\"step\":1,\"loss\":10.0,\"grad_norm\":1.5,\"lr\":3.0E-4,\"tokens\":512,"
                         + "\"tokens_total\":512,\"seconds\":0.5,\"tokens_per_second\":1024.0,\"mfu\":null,"
@@ -96,7 +96,7 @@ class MetricsFilesTest {
     }
 
     @Test
-    void shouldKeepAndDrawTheValidatedStepsHoweverFew() throws Exception {
+    void shouldKeepAndPlotRareValidationSteps() throws Exception {
         for (int i = 1; i <= 3000; i++) {
             append(i);
         }
@@ -118,7 +118,7 @@ class MetricsFilesTest {
     }
 
     @Test
-    void shouldThinOutLongCurvesAndAlwaysHaveTheNewestStep() throws Exception {
+    void shouldDownsampleLongCurvesAndKeepTheNewestStep() throws Exception {
         MetricsHistory history = new MetricsHistory(file);
         history.refresh();
         assertThat(history.points()).isEmpty();
@@ -151,10 +151,10 @@ class MetricsFilesTest {
             events.scalars(300, Map.of("loss", 2.5));
         }
 
-        Path written = folder.resolve("tb/events.out.tfevents.1700000000.host.0");
+        Path eventFile = folder.resolve("tb/events.out.tfevents.1700000000.host.0");
         assertThat(TensorBoardSteps.last(folder.resolve("tb"))).isEqualTo(300);
         // Made by an independent Python encoder of the record and protobuf formats with a bitwise CRC32C.
-        assertThat(HexFormat.of().formatHex(Files.readAllBytes(written)))
+        assertThat(HexFormat.of().formatHex(Files.readAllBytes(eventFile)))
                 .isEqualTo(
                         "1800000000000000a37f4b220900002040fc54d9411a0d627261696e2e4576656e743a322b3531101b000000000000001a0d9e130900002040fc54d94110ac022a0d0a0b0a046c6f7373150000204094a324bf");
     }

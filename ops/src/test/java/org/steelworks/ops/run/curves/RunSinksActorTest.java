@@ -60,7 +60,7 @@ class RunSinksActorTest {
     }
 
     @Test
-    void shouldTakeEachStepOnceAlsoOverARestartAndTheRestAtTheEnd() throws Exception {
+    void shouldExportEachStepOnceAcrossARestartAndFlushOnStop() throws Exception {
         append(1);
         append(2);
         ActorRef<RunSinks.Command> first = spawn();

@@ -80,7 +80,7 @@ final class GrowingRun implements AutoCloseable {
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("threads", "1"));
 
     /** The number of times each event occurred, over all scenarios. */
-    static final Map<String, Integer> HAPPENED = new TreeMap<>();
+    static final Map<String, Integer> EVENT_COUNTS = new TreeMap<>();
 
     private final SplittableRandom random;
     private final ActorTestKit kit;
@@ -98,16 +98,16 @@ final class GrowingRun implements AutoCloseable {
     /** The block numbers of each step, keyed by the step's digest in the ledger. */
     private final Map<Digest128, List<Integer>> trained = new HashMap<>();
 
-    private final Recipe own;
+    private final Recipe baseRecipe;
     private final int buckets;
     private Path run;
-    private int lives;
+    private int kills;
     private long fence;
     private long generation;
     private RunData data;
     private RunFiles files;
     /** The last decided step. */
-    private long done;
+    private long decidedStep;
 
     GrowingRun(long seed, Path dir, ActorTestKit kit) throws IOException {
         this.random = new SplittableRandom(seed);
@@ -126,13 +126,13 @@ final class GrowingRun implements AutoCloseable {
                 shard(dir.resolve("set-" + set).resolve("s" + shard + ".bin"), set);
             }
         }
-        this.own = recipe(weights);
+        this.baseRecipe = recipe(weights);
         this.buckets =
-                BucketPlan.of(ParameterTable.of(own.training().model().spec())).size();
+                BucketPlan.of(ParameterTable.of(baseRecipe.training().model().spec())).size();
     }
 
-    private static void happened(String what) {
-        HAPPENED.merge(what, 1, Integer::sum);
+    private static void countEvent(String event) {
+        EVENT_COUNTS.merge(event, 1, Integer::sum);
     }
 
     /** Writes a shard in which each block starts with its own number. */
@@ -176,15 +176,15 @@ final class GrowingRun implements AutoCloseable {
     }
 
     /** Runs the scenario to the last step. */
-    void live() throws Exception {
+    void runScenario() throws Exception {
         resume();
-        while (done < LAST_STEP) {
+        while (decidedStep < LAST_STEP) {
             switch (random.nextInt(16)) {
                 case 0, 1, 2, 3, 4 -> train(1 + random.nextInt(4));
                 case 5, 6 -> addWhileRunning();
                 case 7 -> {
                     stop();
-                    whileStopped();
+                    checkInvalidResumes();
                     resume();
                 }
                 case 8 -> {
@@ -205,7 +205,7 @@ final class GrowingRun implements AutoCloseable {
                     }
                     resume();
                 }
-                default -> addTwice();
+                default -> addDuplicate();
             }
         }
         stop();
@@ -214,7 +214,7 @@ final class GrowingRun implements AutoCloseable {
     // ---- run lifecycle
 
     private RunData opened(List<Double> mixture) throws IOException {
-        Recipe recipe = mixture.equals(weights) ? own : recipe(mixture);
+        Recipe recipe = mixture.equals(weights) ? baseRecipe : recipe(mixture);
         RunData opened = RunData.open(recipe.training(), run);
         try {
             FolderRecipe.requireSame(opened.folder(new RunId("run"), run, recipe, fence), RunRecipes.reader());
@@ -230,11 +230,11 @@ final class GrowingRun implements AutoCloseable {
         fence++;
         data = opened(weights);
         files = new RunFiles(
-                data.folder(new RunId("run"), run, own, fence),
+                data.folder(new RunId("run"), run, baseRecipe, fence),
                 new ShardTrust.Setup(
-                        own.training().data().order(),
-                        own.training().train().seed(),
-                        own.training().train().steps(),
+                        baseRecipe.training().data().order(),
+                        baseRecipe.training().train().seed(),
+                        baseRecipe.training().train().steps(),
                         List.of(),
                         "node-1",
                         List.of()),
@@ -245,17 +245,17 @@ final class GrowingRun implements AutoCloseable {
                 Copies.NONE);
         RunPorts.History history = get(files.open());
         files.start(new Host());
-        done = Math.max(0, history.recorded() - random.nextInt(6));
-        if (history.recorded() > done) {
-            happened("steps computed again");
+        decidedStep = Math.max(0, history.recorded() - random.nextInt(6));
+        if (history.recorded() > decidedStep) {
+            countEvent("steps computed again");
         }
-        form(
-                done == 0 ? Base.initial() : Base.checkpoint(done, done, "step"),
+        startGeneration(
+                decidedStep == 0 ? Base.initial() : Base.checkpoint(decidedStep, decidedStep, "step"),
                 history.dataWait(),
-                new DataPlace(done, generation + 1));
+                new DataPlace(decidedStep, generation + 1));
     }
 
-    private void form(Base base, boolean dataWait, DataPlace place) throws Exception {
+    private void startGeneration(Base base, boolean dataWait, DataPlace place) throws Exception {
         generation++;
         if (dataWait) {
             get(files.placeData(place));
@@ -286,7 +286,7 @@ final class GrowingRun implements AutoCloseable {
     }
 
     private void train(int steps) throws Exception {
-        CompletionStage<RunPorts.Outcome> outcome = hand(steps);
+        CompletionStage<RunPorts.Outcome> outcome = recordSteps(steps);
         if (outcome != null) {
             files.flush();
             assertThat(get(outcome)).isInstanceOf(RunPorts.Durable.class);
@@ -294,19 +294,19 @@ final class GrowingRun implements AutoCloseable {
     }
 
     /** Records decided steps without waiting for the disk. Returns null if no steps remain. */
-    private CompletionStage<RunPorts.Outcome> hand(int steps) throws IOException {
-        List<StableStep> fresh = new ArrayList<>();
-        while (fresh.size() < steps && done < LAST_STEP) {
-            done++;
-            fresh.add(new StableStep(decision(data, done), 1_000_000, 0));
+    private CompletionStage<RunPorts.Outcome> recordSteps(int steps) throws IOException {
+        List<StableStep> newSteps = new ArrayList<>();
+        while (newSteps.size() < steps && decidedStep < LAST_STEP) {
+            decidedStep++;
+            newSteps.add(new StableStep(decision(data, decidedStep), 1_000_000, 0));
         }
-        return fresh.isEmpty() ? null : files.record(fresh);
+        return newSteps.isEmpty() ? null : files.record(newSteps);
     }
 
-    private Decision decision(RunData of, long step) throws IOException {
+    private Decision decision(RunData source, long step) throws IOException {
         ByteBuffer tokens =
                 ByteBuffer.allocateDirect(batch * BLOCK * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        for (int id : of.read(of.feed().step(step))) {
+        for (int id : source.read(source.feed().step(step))) {
             tokens.putInt(id);
         }
         tokens.flip();
@@ -322,32 +322,32 @@ final class GrowingRun implements AutoCloseable {
     private void stop() throws Exception {
         get(files.close());
         data.close();
-        happened("stop");
+        countEvent("stop");
     }
 
     /** Simulates a crash: continues from a snapshot of the files, whose last lines may be truncated. */
     private void kill() throws Exception {
-        hand(random.nextInt(4));
-        Path left = dir.resolve("run-" + ++lives);
-        Files.createDirectories(left);
+        recordSteps(random.nextInt(4));
+        Path snapshot = dir.resolve("run-" + ++kills);
+        Files.createDirectories(snapshot);
         try (Stream<Path> all = Files.list(run)) {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
-                Files.copy(file, left.resolve(file.getFileName()));
+                Files.copy(file, snapshot.resolve(file.getFileName()));
             }
         }
         get(files.close());
         data.close();
-        run = left;
+        run = snapshot;
         for (String file : List.of("ledger.jsonl", "metrics.jsonl", "events.jsonl")) {
-            tear(run.resolve(file));
+            maybeTruncate(run.resolve(file));
         }
         if (random.nextBoolean()) {
             Files.writeString(run.resolve(RunDataFile.FILE + ".tmp"), "{\"form");
         }
-        happened("kill");
+        countEvent("kill");
     }
 
-    private void tear(Path file) throws IOException {
+    private void maybeTruncate(Path file) throws IOException {
         if (Files.isRegularFile(file) && random.nextBoolean()) {
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
                 channel.truncate(Math.max(0, channel.size() - random.nextInt(300)));
@@ -375,27 +375,27 @@ final class GrowingRun implements AutoCloseable {
 
     private void addWhileRunning() throws Exception {
         int set = random.nextInt(sets);
-        AddedShards added = AddedShards.open(own.training(), data.record(), List.of(newShards(set)), named(set));
-        data.take(added);
+        AddedShards added = AddedShards.open(baseRecipe.training(), data.record(), List.of(newShards(set)), named(set));
+        data.adopt(added);
         get(files.addData(added.addition()));
-        happened("added while it was running");
+        countEvent("added while it was running");
         if (sets > 1 && random.nextInt(3) == 0) {
             mix(files::mixData);
-            happened("added and mixed at once");
+            countEvent("added and mixed at once");
         }
-        comeIn();
+        applyPendingChanges();
     }
 
     /** Applies pending data changes in the next generation, sometimes after a kill. */
-    private void comeIn() throws Exception {
+    private void applyPendingChanges() throws Exception {
         if (random.nextInt(3) == 0) {
-            happened("killed before the data had their place");
+            countEvent("killed before the data had their place");
             kill();
             resume();
             return;
         }
-        hand(random.nextInt(3));
-        form(new Base(done, done, Base.Source.MEMBERS, ""), true, new DataPlace(done, generation + 1));
+        recordSteps(random.nextInt(3));
+        startGeneration(new Base(decidedStep, decidedStep, Base.Source.MEMBERS, ""), true, new DataPlace(decidedStep, generation + 1));
     }
 
     private interface Mixing {
@@ -406,18 +406,18 @@ final class GrowingRun implements AutoCloseable {
     private void mix(Mixing mixing) throws Exception {
         List<Double> before = mixtures.isEmpty() ? weights : mixtures.get(mixtures.size() - 1);
         List<Double> after = new ArrayList<>(before);
-        Map<String, Double> asked = new HashMap<>();
-        while (asked.isEmpty() || after.stream().allMatch(weight -> weight == 0) || proportional(before, after)) {
+        Map<String, Double> requested = new HashMap<>();
+        while (requested.isEmpty() || after.stream().allMatch(weight -> weight == 0) || proportional(before, after)) {
             int set = random.nextInt(sets);
-            asked.keySet().removeAll(List.of(Integer.toString(set), folder(set)));
+            requested.keySet().removeAll(List.of(Integer.toString(set), folder(set)));
             after.set(set, random.nextInt(5) == 0 ? 0 : WEIGHTS[random.nextInt(WEIGHTS.length)]);
-            asked.put(random.nextBoolean() ? Integer.toString(set) : folder(set), after.get(set));
+            requested.put(random.nextBoolean() ? Integer.toString(set) : folder(set), after.get(set));
         }
-        MixtureChange change = get(mixing.with(AskedWeights.of(own.training(), asked)));
+        MixtureChange change = get(mixing.with(AskedWeights.of(baseRecipe.training(), requested)));
         assertThat(change.weights()).isEqualTo(after);
         mixtures.add(after);
         if (after.contains(0.0)) {
-            happened("a set rests");
+            countEvent("a set rests");
         }
     }
 
@@ -434,65 +434,65 @@ final class GrowingRun implements AutoCloseable {
 
     private void mixWhileRunning() throws Exception {
         if (sets == 1) {
-            assertThatThrownBy(() -> AskedWeights.of(own.training(), Map.of("0", 2.0)))
+            assertThatThrownBy(() -> AskedWeights.of(baseRecipe.training(), Map.of("0", 2.0)))
                     .hasMessageContaining("one shard set");
             return;
         }
         mix(files::mixData);
-        happened("mixed while it was running");
-        comeIn();
+        countEvent("mixed while it was running");
+        applyPendingChanges();
     }
 
     private void mixWhileStopped() throws Exception {
         if (sets > 1) {
-            mix(asked -> {
+            mix(requested -> {
                 Map<String, Double> named = new HashMap<>();
-                asked.forEach((set, weight) -> named.put(Integer.toString(set), weight));
+                requested.forEach((set, weight) -> named.put(Integer.toString(set), weight));
                 try {
                     return CompletableFuture.completedFuture(StoppedRunData.mix(run, named));
                 } catch (IOException e) {
                     return CompletableFuture.failedFuture(e);
                 }
             });
-            happened("mixed while it was stopped");
+            countEvent("mixed while it was stopped");
         }
     }
 
     private void addWhileStopped() throws IOException {
         int set = random.nextInt(sets);
         StoppedRunData.add(run, List.of(newShards(set)), named(set));
-        happened("added while it was stopped");
+        countEvent("added while it was stopped");
     }
 
-    private void addTwice() throws Exception {
+    private void addDuplicate() throws Exception {
         Path shard = shards.get(random.nextInt(shards.size()));
         Path copy =
                 dir.resolve("copies").resolve("copy-of-" + shard.getParent().getFileName() + "-" + shard.getFileName());
         Files.createDirectories(copy.getParent());
         Files.write(copy, Files.readAllBytes(shard));
         assertThatThrownBy(() -> AddedShards.open(
-                        own.training(), data.record(), List.of(copy), Integer.toString(random.nextInt(sets))))
+                        baseRecipe.training(), data.record(), List.of(copy), Integer.toString(random.nextInt(sets))))
                 .hasMessageContaining("copies/" + copy.getFileName() + " has the same content");
-        happened("refused what it had");
+        countEvent("refused what it had");
     }
 
-    private void whileStopped() throws Exception {
+    private void checkInvalidResumes() throws Exception {
         if (sets > 1 && FolderRecipe.steps(run) > 0) {
             List<Double> other = new ArrayList<>(weights);
             other.set(0, other.get(0) * 7);
             assertThatThrownBy(() -> opened(other).close())
                     .hasMessageContainingAll("another recipe", "`steel data mix`");
-            happened("refused a recipe with another mixture");
+            countEvent("refused a recipe with another mixture");
         }
         Path shard = shards.get(random.nextInt(shards.size()));
-        byte[] whole = Files.readAllBytes(shard);
-        byte[] altered = whole.clone();
+        byte[] originalBytes = Files.readAllBytes(shard);
+        byte[] altered = originalBytes.clone();
         altered[altered.length - 1] ^= 1;
         Files.write(shard, altered);
         assertThatThrownBy(() -> opened(weights).close())
                 .hasMessageContaining(shard.getParent().getFileName() + "/" + shard.getFileName() + " was changed");
-        Files.write(shard, whole);
-        happened("refused an altered shard");
+        Files.write(shard, originalBytes);
+        countEvent("refused an altered shard");
     }
 
     // ---- verification
@@ -521,7 +521,7 @@ final class GrowingRun implements AutoCloseable {
         }
         Shares shares = new Shares(weights);
         try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(run), "");
-                RunData calm = opened(weights)) {
+                RunData uninterrupted = opened(weights)) {
             assertThat(ledger.lastStep()).isEqualTo(LAST_STEP);
             for (long step = 1; step <= LAST_STEP; step++) {
                 for (DataChange change : changes.getOrDefault(step - 1, List.of())) {
@@ -540,7 +540,7 @@ final class GrowingRun implements AutoCloseable {
                 }
                 assertThat(record.gradient())
                         .as("step %d of a run with the same changes that nothing befell", step)
-                        .isEqualTo(decision(calm, step).gradientDigest());
+                        .isEqualTo(decision(uninterrupted, step).gradientDigest());
             }
         }
     }

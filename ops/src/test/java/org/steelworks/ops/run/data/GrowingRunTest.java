@@ -34,18 +34,18 @@ class GrowingRunTest {
 
     @Test
     void shouldTrainEachSampleOnceInEveryPassWhateverHappens() throws Exception {
-        Long only = Long.getLong("steel.seed");
-        for (long seed = only == null ? 0 : only; seed < (only == null ? SCHEDULES : only + 1); seed++) {
+        Long selectedSeed = Long.getLong("steel.seed");
+        for (long seed = selectedSeed == null ? 0 : selectedSeed; seed < (selectedSeed == null ? SCHEDULES : selectedSeed + 1); seed++) {
             Path folder = Files.createDirectories(dir.resolve("seed-" + seed));
             try (GrowingRun run = new GrowingRun(seed, folder, kit)) {
-                run.live();
+                run.runScenario();
                 run.check();
             } catch (Exception | AssertionError e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
         }
-        if (only == null) {
-            assertThat(GrowingRun.HAPPENED)
+        if (selectedSeed == null) {
+            assertThat(GrowingRun.EVENT_COUNTS)
                     .containsOnlyKeys(
                             "a set rests",
                             "added and mixed at once",
@@ -60,7 +60,7 @@ class GrowingRunTest {
                             "refused what it had",
                             "steps computed again",
                             "stop");
-            assertThat(GrowingRun.HAPPENED.values()).allMatch(count -> count > SCHEDULES / 4);
+            assertThat(GrowingRun.EVENT_COUNTS.values()).allMatch(count -> count > SCHEDULES / 4);
         }
     }
 }

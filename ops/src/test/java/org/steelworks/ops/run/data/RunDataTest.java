@@ -79,7 +79,7 @@ class RunDataTest {
     }
 
     @Test
-    void shouldCoverSetsAndWeightsByTheRecipesDigest() throws IOException {
+    void shouldIncludeSetsAndWeightsInTheRecipeDigest() throws IOException {
         String digest = digest("{path: a, weight: 1}, {path: b, weight: 2}");
         assertThat(digest("{path: a, weight: 1}, {path: b, weight: 3}")).isNotEqualTo(digest);
         assertThat(digest("{path: b, weight: 2}, {path: a, weight: 1}")).isNotEqualTo(digest);
@@ -100,11 +100,11 @@ class RunDataTest {
     void shouldRefuseSetsThatWerePackedDifferently() throws IOException {
         index("a", "tokenizer-1", VOCABULARY, BLOCK);
         index("b", "tokenizer-2", VOCABULARY, BLOCK);
-        assertRefused("{path: a}, {path: b}", differ("b", "(digest tokenizer-2)", "a", "(digest tokenizer-1)"));
+        assertRefused("{path: a}, {path: b}", mismatchMessageParts("b", "(digest tokenizer-2)", "a", "(digest tokenizer-1)"));
         index("b", "tokenizer-1", VOCABULARY - 1, BLOCK);
         assertRefused(
                 "{path: a}, {path: b}",
-                differ("b", "511 ids (digest tokenizer-1)", "a", "512 ids (digest tokenizer-1)"));
+                mismatchMessageParts("b", "511 ids (digest tokenizer-1)", "a", "512 ids (digest tokenizer-1)"));
         index("b", "tokenizer-1", VOCABULARY, BLOCK + 1);
         assertRefused(
                 "{path: a}, {path: b}",
@@ -122,7 +122,7 @@ class RunDataTest {
      * {@code ignore_merges}.
      */
     @Test
-    void shouldTakeSetsOfATokenizerThatWasSavedAgain() throws IOException {
+    void shouldAcceptSetsPackedWithAResavedTokenizer() throws IOException {
         index("a", "cff462d812a5c73d882a989228ba4e8bf38fafadc0bc79a78d6f25c6b7b51d44", VOCABULARY, BLOCK);
         index("b", "923a74591cba01f05bebc7b1f93146d25122fa201b41b48ca100e8e78447aa6e", VOCABULARY, BLOCK);
         assertRefused("{path: a}, {path: b}", "name model.tokenizer");
@@ -136,11 +136,11 @@ class RunDataTest {
             assertThat(data.ledger().sets()).hasSize(2);
         }
         index("a", "cff462", VOCABULARY, BLOCK);
-        assertRefused("{path: a}, {path: b}", differ("b", "(digest 923a", "a", "(digest cff462)"));
+        assertRefused("{path: a}, {path: b}", mismatchMessageParts("b", "(digest 923a", "a", "(digest cff462)"));
     }
 
     @Test
-    void shouldTrainWhatWasAddedOnceItHasItsPlace() throws IOException {
+    void shouldTrainAddedShardsOnceTheyHaveAPosition() throws IOException {
         shards("c", 4, 200);
         RunSpec.Training spec = recipe("{path: a}", "sequential");
         String digest;
@@ -152,7 +152,7 @@ class RunDataTest {
             assertThat(data.recipeDigest()).as("that of the first shards").isEqualTo(digest);
             assertThat(data.ledger().blocks()).as("it waits").isEqualTo(6);
         }
-        place(0);
+        assignPosition(0);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             assertThat(data.recipeDigest()).isEqualTo(digest);
             assertThat(data.ledger().blocks()).isEqualTo(10);
@@ -169,7 +169,7 @@ class RunDataTest {
         RunSpec.Training spec = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
         assertThat(add(spec, "1", "c").set()).isEqualTo(1);
         assertThat(add(spec, dir.resolve("a").toString(), "d").set()).isZero();
-        place(0);
+        assignPosition(0);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             assertThat(data.ledger().sets())
                     .extracting(org.steelworks.core.ledger.SetLedger::blocks)
@@ -184,7 +184,7 @@ class RunDataTest {
     }
 
     @Test
-    void shouldTakeSamplesInTheNewProportionOnceItHasItsPlace() throws IOException {
+    void shouldUseANewMixtureOnceItHasAPosition() throws IOException {
         RunSpec.Training spec = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "sequential");
         String digest;
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
@@ -196,7 +196,7 @@ class RunDataTest {
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             assertThat(sets(data, 0, 12)).as("it waits").containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 0, 1, 1);
         }
-        place(1);
+        assignPosition(1);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             assertThat(data.recipeDigest()).as("that of the recipe").isEqualTo(digest);
             assertThat(sets(data, 0, 12)).containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 1, 1, 1);
@@ -219,26 +219,26 @@ class RunDataTest {
     }
 
     @Test
-    void shouldRefuseWeightsThatItsRecipeCannotHave() throws IOException {
-        RunSpec.Training two = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
-        assertThat(AskedWeights.of(two, Map.of("0", 3.0))).isEqualTo(Map.of(0, 3.0));
-        refused(two, Map.of("2", 1.0), "no shard set '2'", "0: " + dir.resolve("a"), "1: " + dir.resolve("b"));
-        refused(two, Map.of("\0", 1.0), "no shard set");
-        refused(two, Map.of("0", 1.0, dir.resolve("a").toString(), 2.0), "set 0", "two weights");
-        refused(two, Map.of(), "no weight was given");
-        refused(recipe("{path: a}", "permuted"), Map.of("0", 2.0), "one shard set", "steel data add");
+    void shouldRejectWeightsThatAreInvalidForTheRecipe() throws IOException {
+        RunSpec.Training twoSets = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
+        assertThat(AskedWeights.of(twoSets, Map.of("0", 3.0))).isEqualTo(Map.of(0, 3.0));
+        assertWeightsRejected(twoSets, Map.of("2", 1.0), "no shard set '2'", "0: " + dir.resolve("a"), "1: " + dir.resolve("b"));
+        assertWeightsRejected(twoSets, Map.of("\0", 1.0), "no shard set");
+        assertWeightsRejected(twoSets, Map.of("0", 1.0, dir.resolve("a").toString(), 2.0), "set 0", "two weights");
+        assertWeightsRejected(twoSets, Map.of(), "no weight was given");
+        assertWeightsRejected(recipe("{path: a}", "permuted"), Map.of("0", 2.0), "one shard set", "steel data add");
         RunSpec.Training original = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "original");
-        refused(original, Map.of("0", 2.0), "data.order is original", "permuted");
+        assertWeightsRejected(original, Map.of("0", 2.0), "data.order is original", "permuted");
     }
 
-    private static void refused(RunSpec.Training spec, Map<String, Double> weights, String... why) {
+    private static void assertWeightsRejected(RunSpec.Training spec, Map<String, Double> weights, String... messageParts) {
         assertThatThrownBy(() -> AskedWeights.of(spec, weights))
                 .isInstanceOf(InvalidMixture.class)
-                .hasMessageContainingAll(why);
+                .hasMessageContainingAll(messageParts);
     }
 
     @Test
-    void shouldRefuseShardsThatCannotJoinByName() throws IOException {
+    void shouldRejectAndNameIncompatibleShards() throws IOException {
         RunSpec.Training spec = recipe("{path: a}", "permuted");
         index("a", "tokenizer-1", VOCABULARY, BLOCK);
         shards("copy", 6, 0);
@@ -248,7 +248,7 @@ class RunDataTest {
         shards("c", 4, 200);
         index("c", "tokenizer-2", VOCABULARY, BLOCK);
         assertThatThrownBy(() -> add(spec, null, "c"))
-                .hasMessageContainingAll(differ("c", "tokenizer-2", "a", "tokenizer-1"));
+                .hasMessageContainingAll(mismatchMessageParts("c", "tokenizer-2", "a", "tokenizer-1"));
         assertThatThrownBy(() -> add(spec, null, "c/s_0000000000.bin"))
                 .as("the index beside a file counts too")
                 .hasMessageContaining("tokenizer-2");
@@ -261,7 +261,7 @@ class RunDataTest {
     }
 
     @Test
-    void shouldNotTakeShardsOutOfAFolderThatTheRunBeganWith() throws IOException {
+    void shouldRejectAdditionsInsideAnInitialSetFolder() throws IOException {
         RunSpec.Training spec = recipe("{path: a}", "permuted");
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             Files.createDirectories(dir.resolve("run"));
@@ -314,23 +314,23 @@ class RunDataTest {
     }
 
     /** Assigns pending changes their position, as a run does when its next generation forms. */
-    private void place(long step) throws IOException {
+    private void assignPosition(long step) throws IOException {
         Path file = dir.resolve("run").resolve(RunDataFile.FILE);
         String text = Files.readString(file);
         Files.writeString(
                 file, text.replace("\"after_step\" : null", "\"after_step\" : " + step + ", \"generation\" : 1"));
     }
 
-    private String[] differ(String... parts) {
+    private String[] mismatchMessageParts(String... parts) {
         return new String[] {
             dir.resolve(parts[0]).toString(), parts[1], dir.resolve(parts[2]).toString(), parts[3]
         };
     }
 
-    private void assertRefused(String sets, String... said) {
+    private void assertRefused(String sets, String... messageParts) {
         assertThatThrownBy(() -> open(sets, "permuted").close())
                 .isInstanceOf(InvalidShard.class)
-                .hasMessageContainingAll(said);
+                .hasMessageContainingAll(messageParts);
     }
 
     private RunData open(String sets, String order) throws IOException {

@@ -92,9 +92,9 @@ class GgufFilesTest {
         generation.putArray("eos_token_id").add(7).add(9999);
         ModelUsage usage = new ModelUsage(new ModelUsage.Chat(template, "<|im_end|>", 261), generation);
 
-        GgufTokenizer words = GgufTokenizer.read(TinyModel.tokenizer(), spec, usage);
+        GgufTokenizer tokenizer = GgufTokenizer.read(TinyModel.tokenizer(), spec, usage);
 
-        GgufVocabulary vocabulary = words.vocabulary();
+        GgufVocabulary vocabulary = tokenizer.vocabulary();
         assertThat(vocabulary.chatTemplate()).isEqualTo(template);
         assertThat(vocabulary.ends()).containsExactly(261, 7, 259);
         assertThat(vocabulary.addBos()).isFalse();
@@ -102,7 +102,7 @@ class GgufFilesTest {
         assertThat(vocabulary.tokens().get('a')).isEqualTo(new Token("a", Kind.NORMAL));
         assertThat(vocabulary.tokens().get(261)).isEqualTo(new Token("<|im_end|>", Kind.CONTROL));
         assertThat(vocabulary.tokens().get(511)).isEqualTo(new Token("[PAD511]", Kind.UNUSED));
-        assertThat(words.ollamaTemplate().orElseThrow())
+        assertThat(tokenizer.ollamaTemplate().orElseThrow())
                 .contains("Say \"{{ \"\\U0000007b\" }}{é{{ \"\\U000000a0\" }}<|im_end|>");
     }
 
@@ -112,9 +112,9 @@ class GgufFilesTest {
         String template = "{{ bos_token }}{{ messages[0].content }}";
         Files.writeString(model.resolve("chat_template.jinja"), template);
 
-        GgufTokenizer words = GgufTokenizer.read(model, ModelImport.readSpec(model), ModelUsage.PRETRAINED);
+        GgufTokenizer tokenizer = GgufTokenizer.read(model, ModelImport.readSpec(model), ModelUsage.PRETRAINED);
 
-        assertThat(words.vocabulary().chatTemplate()).isEqualTo("{%- set bos_token = '' %}\n" + template);
+        assertThat(tokenizer.vocabulary().chatTemplate()).isEqualTo("{%- set bos_token = '' %}\n" + template);
     }
 
     @Test

@@ -62,11 +62,11 @@ class SentencePieceExportTest {
     @ParameterizedTest
     @CsvSource({"first, true, .*after each special token.*", "always, true, .*starts with one;.*", "never, false, ''"})
     void metaspaceDecidesTheSpacePrefix(String scheme, boolean prefix, String note) throws IOException {
-        GgufTokenizer words = read("{'normalizer': null, 'pre_tokenizer': {'type': 'Metaspace', 'replacement': '▁',"
+        GgufTokenizer tokenizer = read("{'normalizer': null, 'pre_tokenizer': {'type': 'Metaspace', 'replacement': '▁',"
                 + " 'split': false, 'prepend_scheme': '" + scheme + "'}}");
 
-        assertThat(words.vocabulary().segmentation()).hasFieldOrPropertyWithValue("spacePrefix", prefix);
-        assertThat(String.join("", words.notes())).matches(note);
+        assertThat(tokenizer.vocabulary().segmentation()).hasFieldOrPropertyWithValue("spacePrefix", prefix);
+        assertThat(String.join("", tokenizer.notes())).matches(note);
     }
 
     @Test

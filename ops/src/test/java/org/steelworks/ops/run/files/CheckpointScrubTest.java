@@ -16,7 +16,7 @@ class CheckpointScrubTest {
     private Path run;
 
     @Test
-    void everyCheckpointHasItsTurnAndADamagedOneIsNamed() throws IOException {
+    void checksEveryCheckpointInTurnAndReportsDamage() throws IOException {
         TinyModel.writeRun(run, 10, 20, 30);
         flip(run.resolve("checkpoints/step-00000020"));
         CheckpointScrub scrub = new CheckpointScrub(run.resolve("checkpoints"));
@@ -33,7 +33,7 @@ class CheckpointScrubTest {
 
     private static void flip(Path checkpoint) throws IOException {
         try (Stream<Path> files = Files.list(checkpoint)) {
-            Path file = files.filter(one -> one.toString().endsWith(".safetensors"))
+            Path file = files.filter(entry -> entry.toString().endsWith(".safetensors"))
                     .findFirst()
                     .orElseThrow();
             try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {

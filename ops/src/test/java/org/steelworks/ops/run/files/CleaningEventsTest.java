@@ -24,7 +24,7 @@ class CleaningEventsTest {
     @TempDir
     Path dir;
 
-    private static RunNews told(String type, String node, String reason) {
+    private static RunNews event(String type, String node, String reason) {
         return new RunNews.Told(new RunId("prepare-1"), NOW, type, node, Reason.plain(reason));
     }
 
@@ -33,16 +33,16 @@ class CleaningEventsTest {
     }
 
     @Test
-    void shouldKeepWhatIsToldButHowFarItIs() throws IOException {
+    void shouldStoreAllEventsExceptProgress() throws IOException {
         try (CleaningEvents events = CleaningEvents.open(dir, 1)) {
-            events.accept(told("node_lost", "10.0.0.2:7702", "it left"));
+            events.accept(event("node_lost", "10.0.0.2:7702", "it left"));
             assertThat(lines()).containsExactly(LOST);
-            events.accept(told(RunNews.Told.PROGRESS, "", "1 of 2 MB"));
+            events.accept(event(RunNews.Told.PROGRESS, "", "1 of 2 MB"));
         }
         // torn by a crash
         Files.writeString(dir.resolve("events.jsonl"), LOST + "\n{\"time\":");
         try (CleaningEvents events = CleaningEvents.open(dir, 1)) {
-            events.accept(told("ended", "", "all done"));
+            events.accept(event("ended", "", "all done"));
         }
 
         assertThat(lines()).hasSize(2).startsWith(LOST);
@@ -62,9 +62,9 @@ class CleaningEventsTest {
     @Test
     void shouldWriteNothingOnceANewerSchedulerHasTheFolder() throws IOException {
         try (CleaningEvents events = CleaningEvents.open(dir, 3)) {
-            events.accept(told("started", "", "cuts the inputs"));
+            events.accept(event("started", "", "cuts the inputs"));
             Files.writeString(dir.resolve(FolderLock.FILE), "%020d%n".formatted(4));
-            events.accept(told("ended", "", "all done"));
+            events.accept(event("ended", "", "all done"));
         }
 
         assertThat(lines()).singleElement().asString().contains("started");

@@ -47,7 +47,7 @@ class CompletionFilesTest {
     }
 
     @Test
-    void shouldKeepWhatCameOfAStepThatIsDone() throws IOException {
+    void shouldWritePartialCompletionsOfRecordedStepsOnClose() throws IOException {
         CompletionFiles files = new CompletionFiles(dir, 2);
         files.add(prompt(1, 0));
         files.add(prompt(2, 2));
@@ -57,7 +57,7 @@ class CompletionFilesTest {
     }
 
     @Test
-    void shouldGoOnWhereTheFolderIsGone() throws IOException {
+    void shouldContinueIfTheFolderIsMissing() throws IOException {
         CompletionFiles files = new CompletionFiles(dir.resolve("gone"), 1);
         files.add(prompt(1, 0));
         Files.createDirectory(dir.resolve("gone"));

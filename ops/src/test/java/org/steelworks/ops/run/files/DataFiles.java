@@ -14,11 +14,11 @@ final class DataFiles {
     private DataFiles() {}
 
     /** A run with one set, which holds shard {@code a} of 20 blocks, and a global batch of 8. */
-    static RunDataFile begun(Path dir) {
+    static RunDataFile singleSet(Path dir) {
         return open(dir, new DataRecord(List.of(List.of(shard('a', 20))), List.of()));
     }
 
-    /** Like {@link #begun}, plus a second set with half the weight. */
+    /** Like {@link #singleSet}, plus a second set with half the weight. */
     static RunDataFile mixture(Path dir) {
         return open(dir, new DataRecord(List.of(List.of(shard('a', 20)), List.of(shard('b', 6))), List.of()));
     }

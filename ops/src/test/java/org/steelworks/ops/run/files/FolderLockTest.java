@@ -21,15 +21,15 @@ class FolderLockTest {
 
     @Test
     void shouldKeepTheSystemsLockWhileItIsCheckedAndOthersAreRefused() throws IOException {
-        FolderLock lock = FolderLock.take(dir, 3, 0);
+        FolderLock lock = FolderLock.acquire(dir, 3, 0);
         lock.check();
         assertThatThrownBy(() -> FolderLock.borrow(dir)).hasMessageContaining("has a run that is active");
-        assertThatThrownBy(() -> FolderLock.take(dir, 4, 0)).hasMessageContaining("is locked");
+        assertThatThrownBy(() -> FolderLock.acquire(dir, 4, 0)).hasMessageContaining("is locked");
         assertThat(isLocked()).isTrue();
 
         lock.close();
         assertThat(isLocked()).isFalse();
-        assertThatThrownBy(() -> FolderLock.take(dir, 2, 0)).hasMessageContaining("fencing number 3");
-        FolderLock.take(dir, 3, 0).close();
+        assertThatThrownBy(() -> FolderLock.acquire(dir, 2, 0)).hasMessageContaining("fencing number 3");
+        FolderLock.acquire(dir, 3, 0).close();
     }
 }

@@ -41,7 +41,7 @@ class FolderRecipeTest {
                 digest,
                 null,
                 MODEL,
-                DataFiles.begun(dir),
+                DataFiles.singleSet(dir),
                 new FeedPlan(8, 4, 1),
                 64,
                 new RunFolder.Retention(2, 0, 0),
@@ -50,14 +50,14 @@ class FolderRecipeTest {
                 null);
     }
 
-    private void leave(String recipe, String digest, int steps) throws IOException {
+    private void writeExistingRun(String recipe, String digest, int steps) throws IOException {
         Files.write(dir.resolve("recipe.resolved.yaml"), FolderRecipe.text(folder(recipe, digest)));
         Files.writeString(dir.resolve("ledger.jsonl"), "{\"step\":" + steps + "}\n");
     }
 
     @Test
-    void shouldLetARunGoOnInItsOwnFolderWhateverItsWorkersAndPaths() throws IOException {
-        leave(RECIPE, "1234", 3);
+    void shouldAllowResumingWithOtherWorkersAndPaths() throws IOException {
+        writeExistingRun(RECIPE, "1234", 3);
 
         assertThatCode(() -> FolderRecipe.requireSame(
                         folder(
@@ -69,7 +69,7 @@ class FolderRecipeTest {
 
     @Test
     void shouldLetARunBeginInAFolderWithoutStepsAndCheckpoints() throws IOException {
-        leave(RECIPE, "1234", 0);
+        writeExistingRun(RECIPE, "1234", 0);
 
         assertThatCode(() -> FolderRecipe.requireSame(folder(RECIPE, "5678"), recipes))
                 .doesNotThrowAnyException();
@@ -77,7 +77,7 @@ class FolderRecipeTest {
 
     @Test
     void shouldRefuseStepsOfAnotherRecipeNamingTheKeysAndWriteNothing() throws IOException {
-        leave(RECIPE, "12341234123412341234", 3);
+        writeExistingRun(RECIPE, "12341234123412341234", 3);
         List<Path> before = files();
 
         assertThatThrownBy(() -> FolderRecipe.requireSame(
@@ -92,11 +92,11 @@ class FolderRecipeTest {
 
     @Test
     void shouldNameTheCommandThatChangesTheMixture() throws IOException {
-        String two = RECIPE.replace("{path: shards}", "{path: a, weight: 1}, {path: b, weight: 2}");
-        leave(two, "1234", 3);
+        String twoSets = RECIPE.replace("{path: shards}", "{path: a, weight: 1}, {path: b, weight: 2}");
+        writeExistingRun(twoSets, "1234", 3);
 
         assertThatThrownBy(
-                        () -> FolderRecipe.requireSame(folder(two.replace("weight: 2", "weight: 3"), "5678"), recipes))
+                        () -> FolderRecipe.requireSame(folder(twoSets.replace("weight: 2", "weight: 3"), "5678"), recipes))
                 .hasMessageContaining("data.train is [weight 1.0, weight 3.0], the run has [weight 1.0, weight 2.0]")
                 .hasMessageContaining("`steel data mix`");
         assertThatThrownBy(() -> FolderRecipe.requireSame(folder(RECIPE, "5678"), recipes))
@@ -106,15 +106,15 @@ class FolderRecipeTest {
     }
 
     @Test
-    void shouldSayThatContentsDifferWhereTheSettingsAreTheSame() throws IOException {
-        leave(RECIPE, "1234", 3);
+    void shouldReportChangedContentsIfTheSettingsMatch() throws IOException {
+        writeExistingRun(RECIPE, "1234", 3);
 
         assertThatThrownBy(() -> FolderRecipe.requireSame(folder(RECIPE, "5678"), recipes))
                 .hasMessageContaining("the shards or the model's files have changed");
     }
 
     @Test
-    void shouldCompareTheSettingsWhereNoDigestIsRecorded() throws IOException {
+    void shouldCompareTheSettingsIfNoDigestIsRecorded() throws IOException {
         Files.writeString(dir.resolve("recipe.resolved.yaml"), RECIPE);
         Files.writeString(dir.resolve("ledger.jsonl"), "{\"step\":1}\n");
 

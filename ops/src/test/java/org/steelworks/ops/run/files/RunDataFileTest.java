@@ -26,15 +26,15 @@ class RunDataFileTest {
 
     @Test
     void shouldKeepAdditionsThroughARestart() throws IOException {
-        RunDataFile data = DataFiles.begun(dir);
+        RunDataFile data = DataFiles.singleSet(dir);
         data.begin();
         data.add(addition('b', 4));
         assertThat(data.ledger().blocks()).as("what waits is not trained").isEqualTo(20);
 
-        RunDataFile again = DataFiles.open(dir, RunDataFile.read(dir));
-        again.begin();
-        assertThat(again.record().waits()).isTrue();
-        DataEffect effect = again.place(new DataPlace(2, 7), 0);
+        RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
+        reopened.begin();
+        assertThat(reopened.record().hasPending()).isTrue();
+        DataEffect effect = reopened.place(new DataPlace(2, 7), 0);
 
         assertThat(effect)
                 .isEqualTo(new DataEffect(
@@ -42,15 +42,15 @@ class RunDataFileTest {
                                 + " blocks not trained yet",
                         ""));
         RunDataFile third = DataFiles.open(dir, RunDataFile.read(dir));
-        assertThat(third.ledger()).isEqualTo(again.ledger());
+        assertThat(third.ledger()).isEqualTo(reopened.ledger());
         assertThat(third.record().place()).isEqualTo(new DataPlace(2, 7));
-        assertThat(third.record().waits()).isFalse();
+        assertThat(third.record().hasPending()).isFalse();
         assertThat(third.firstLedger().blocks()).isEqualTo(20);
     }
 
     @Test
-    void shouldPutDataBehindEveryStepThatTheLedgerHas() throws IOException {
-        RunDataFile data = DataFiles.begun(dir);
+    void shouldPositionChangesAfterTheLastRecordedStep() throws IOException {
+        RunDataFile data = DataFiles.singleSet(dir);
         data.begin();
         data.add(addition('b', 4));
         data.add(addition('c', 6));
@@ -68,8 +68,8 @@ class RunDataFileTest {
     }
 
     @Test
-    void shouldRefuseAShardOfTheLedgerOrOfThoseThatWaitByName() throws IOException {
-        RunDataFile data = DataFiles.begun(dir);
+    void shouldRejectDuplicatesOfActiveOrPendingShards() throws IOException {
+        RunDataFile data = DataFiles.singleSet(dir);
         data.begin();
         data.add(addition('b', 4));
 
@@ -84,24 +84,24 @@ class RunDataFileTest {
     }
 
     @Test
-    void shouldKeepOtherWeightsThroughARestart() throws IOException {
+    void shouldKeepMixtureChangesAcrossARestart() throws IOException {
         RunDataFile data = DataFiles.mixture(dir);
         data.begin();
-        String begun = data.ledger().toCanonicalJson();
+        String initialLedger = data.ledger().toCanonicalJson();
         assertThat(data.mix(Map.of(1, 2.0)).weights())
                 .as("set 0 keeps the weight of the recipe")
                 .containsExactly(1.0, 2.0);
         assertThat(data.ledger().toCanonicalJson())
                 .as("what waits does not count")
-                .isEqualTo(begun);
+                .isEqualTo(initialLedger);
 
-        RunDataFile again = DataFiles.open(dir, RunDataFile.read(dir));
-        again.begin();
-        assertThat(again.mix(Map.of(0, 0.0)).weights())
+        RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
+        reopened.begin();
+        assertThat(reopened.mix(Map.of(0, 0.0)).weights())
                 .as("set 1 keeps the weight that waits")
                 .containsExactly(0.0, 2.0);
-        again.add(new Addition(1, List.of("/shards/c"), List.of(DataFiles.shard('c', 4)), null));
-        DataEffect effect = again.place(new DataPlace(3, 7), 2);
+        reopened.add(new Addition(1, List.of("/shards/c"), List.of(DataFiles.shard('c', 4)), null));
+        DataEffect effect = reopened.place(new DataPlace(3, 7), 2);
 
         assertThat(effect)
                 .isEqualTo(new DataEffect(
@@ -109,40 +109,40 @@ class RunDataFileTest {
                                 + " blocks not trained yet",
                         "from step 4 on: sets are drawn as 1 : 2 from sample 24 of the run on; sets are drawn as 0 : 1"
                                 + " from sample 24 of the run on"));
-        assertThat(again.ledger().changes()).containsExactly(new WeightChange(24, List.of(0L, 1L)));
+        assertThat(reopened.ledger().changes()).containsExactly(new WeightChange(24, List.of(0L, 1L)));
         RunDataFile third = DataFiles.open(dir, RunDataFile.read(dir));
-        assertThat(third.record()).isEqualTo(again.record());
-        assertThat(third.ledger()).isEqualTo(again.ledger());
-        assertThat(third.ledger().usedBefore(24).toCanonicalJson()).isEqualTo(begun);
+        assertThat(third.record()).isEqualTo(reopened.record());
+        assertThat(third.ledger()).isEqualTo(reopened.ledger());
+        assertThat(third.ledger().usedBefore(24).toCanonicalJson()).isEqualTo(initialLedger);
         assertThat(third.record().changes()).extracting(DataChange::place).containsOnly(new DataPlace(3, 7));
     }
 
     @Test
-    void shouldRefuseWeightsThatChangeNothingOrAreNone() throws IOException {
+    void shouldRejectUnchangedOrInvalidWeights() throws IOException {
         RunDataFile data = DataFiles.mixture(dir);
         data.begin();
 
-        refused(data, Map.of(0, 2.0, 1, 1.0), "draws its sets as 2 : 1 already");
+        assertRejected(data, Map.of(0, 2.0, 1, 1.0), "draws its sets as 2 : 1 already");
         data.mix(Map.of(0, 2.0));
-        refused(data, Map.of(0, 4.0, 1, 1.0), "draws its sets as 4 : 1 already");
-        refused(data, Map.of(0, -1.0), "-1.0 is not a finite number of at least 0");
-        refused(data, Map.of(0, Double.NaN), "NaN is not a finite number");
-        refused(data, Map.of(0, 0.0, 1, 0.0), "all weights are 0");
-        refused(data, Map.of(0, 1e-30), "cannot be expressed as a ratio of whole numbers");
+        assertRejected(data, Map.of(0, 4.0, 1, 1.0), "draws its sets as 4 : 1 already");
+        assertRejected(data, Map.of(0, -1.0), "-1.0 is not a finite number of at least 0");
+        assertRejected(data, Map.of(0, Double.NaN), "NaN is not a finite number");
+        assertRejected(data, Map.of(0, 0.0, 1, 0.0), "all weights are 0");
+        assertRejected(data, Map.of(0, 1e-30), "cannot be expressed as a ratio of whole numbers");
         assertThat(RunDataFile.read(dir)).isEqualTo(data.record());
         assertThat(data.record().changes()).hasSize(1);
-        RunDataFile one = DataFiles.begun(dir.resolve("one"));
-        refused(one, Map.of(0, 2.0), "one shard set");
+        RunDataFile singleSet = DataFiles.singleSet(dir.resolve("one"));
+        assertRejected(singleSet, Map.of(0, 2.0), "one shard set");
     }
 
-    private static void refused(RunDataFile data, Map<Integer, Double> weights, String why) {
+    private static void assertRejected(RunDataFile data, Map<Integer, Double> weights, String message) {
         assertThatThrownBy(() -> data.mix(weights))
                 .isInstanceOf(InvalidMixture.class)
-                .hasMessageContaining(why);
+                .hasMessageContaining(message);
     }
 
     @Test
-    void shouldGiveARunThatIsNotGoingOnOtherWeights() throws IOException {
+    void shouldChangeTheWeightsOfAStoppedRun() throws IOException {
         DataFiles.mixture(dir).begin();
         DataFiles.mixture(dir).mixStopped(Map.of(1, 3.0));
         DataFiles.mixture(dir).addToStopped(addition('d', 4));
@@ -152,31 +152,31 @@ class RunDataFileTest {
         assertThat(RunDataFile.read(dir).changes())
                 .extracting(change -> change.getClass().getSimpleName())
                 .containsExactly("MixtureChange", "Addition", "MixtureChange");
-        try (FolderLock lock = FolderLock.take(dir, 1, 0)) {
+        try (FolderLock lock = FolderLock.acquire(dir, 1, 0)) {
             assertThatThrownBy(() -> DataFiles.mixture(dir).mixStopped(Map.of(0, 9.0)))
                     .hasMessageContaining("steel data mix ID");
         }
     }
 
     @Test
-    void shouldNotBeginWithoutWhatWasAddedMeanwhile() throws IOException {
-        RunDataFile opened = DataFiles.begun(dir);
+    void shouldFailToStartIfDataWereAddedConcurrently() throws IOException {
+        RunDataFile opened = DataFiles.singleSet(dir);
         opened.begin();
-        DataFiles.begun(dir).addToStopped(addition('b', 4));
+        DataFiles.singleSet(dir).addToStopped(addition('b', 4));
 
         assertThatThrownBy(opened::begin).hasMessageContaining("data.json").hasMessageContaining("resume the run");
     }
 
     @Test
-    void shouldLeaveTheFolderOfARunThatGoesOnAlone() throws IOException {
-        try (FolderLock lock = FolderLock.take(dir, 1, 0)) {
-            assertThatThrownBy(() -> DataFiles.begun(dir).addToStopped(addition('b', 4)))
+    void shouldNotModifyTheFolderOfAnActiveRun() throws IOException {
+        try (FolderLock lock = FolderLock.acquire(dir, 1, 0)) {
+            assertThatThrownBy(() -> DataFiles.singleSet(dir).addToStopped(addition('b', 4)))
                     .hasMessageContaining(dir.toString())
                     .hasMessageContaining("steel data add ID");
         }
         assertThat(RunDataFile.read(dir)).isNull();
-        DataFiles.begun(dir).addToStopped(addition('b', 4));
-        assertThat(RunDataFile.read(dir).waits()).isTrue();
+        DataFiles.singleSet(dir).addToStopped(addition('b', 4));
+        assertThat(RunDataFile.read(dir).hasPending()).isTrue();
         assertThat(Files.readString(dir.resolve(FolderLock.FILE)))
                 .as("the fencing number stays")
                 .startsWith("0000");
@@ -184,28 +184,28 @@ class RunDataFileTest {
 
     @Test
     void shouldSayWhatIsWrongWithADamagedFile() throws IOException {
-        RunDataFile data = DataFiles.begun(dir);
+        RunDataFile data = DataFiles.singleSet(dir);
         data.begin();
         Path file = dir.resolve(RunDataFile.FILE);
         String text = Files.readString(file);
 
-        refused(file, text.substring(0, text.length() / 2), "not valid JSON");
-        refused(file, "[".repeat(2000), "not valid JSON");
-        refused(file, text.replace("\"version\" : 1", "\"version\" : 2"), "version 2");
-        refused(file, text.replace("\"blocks\" : 20", "\"blocks\" : \"ten\""), "'blocks'");
-        refused(file, text.replace("aaaa", "xxxx"), "64 lower-case hex digits");
+        assertRejected(file, text.substring(0, text.length() / 2), "not valid JSON");
+        assertRejected(file, "[".repeat(2000), "not valid JSON");
+        assertRejected(file, text.replace("\"version\" : 1", "\"version\" : 2"), "version 2");
+        assertRejected(file, text.replace("\"blocks\" : 20", "\"blocks\" : \"ten\""), "'blocks'");
+        assertRejected(file, text.replace("aaaa", "xxxx"), "64 lower-case hex digits");
         String weights = "\"additions\" : [ {\"weights\" : [WEIGHTS], \"after_step\" : null} ]";
         String mixed = text.replace("\"additions\" : [ ]", weights);
-        refused(file, mixed.replace("WEIGHTS", "1, \"two\""), "'weights' has \"two\"");
-        refused(file, mixed.replace("WEIGHTS", "1, 2"), "new weights for 2 sets, but the run has 1");
-        refused(file, mixed.replace("WEIGHTS", "0"), "all weights are 0");
+        assertRejected(file, mixed.replace("WEIGHTS", "1, \"two\""), "'weights' has \"two\"");
+        assertRejected(file, mixed.replace("WEIGHTS", "1, 2"), "new weights for 2 sets, but the run has 1");
+        assertRejected(file, mixed.replace("WEIGHTS", "0"), "all weights are 0");
     }
 
-    private void refused(Path file, String text, String why) throws IOException {
+    private void assertRejected(Path file, String text, String message) throws IOException {
         Files.writeString(file, text);
         assertThatThrownBy(() -> RunDataFile.read(dir))
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining(file.toString())
-                .hasMessageContaining(why);
+                .hasMessageContaining(message);
     }
 }

@@ -20,46 +20,46 @@ class RunEndTest {
     @Test
     void theLastEventSaysWhetherTheRunHasEnded() throws IOException {
         Instant now = Instant.now();
-        assertThat(RunEnd.why(run, now)).as("an empty folder").isPresent();
+        assertThat(RunEnd.reason(run, now)).as("an empty folder").isPresent();
         event("generation", "a worker joined");
-        assertThat(RunEnd.why(run, now)).isEmpty();
+        assertThat(RunEnd.reason(run, now)).isEmpty();
         event("ended", "the last step is done");
-        assertThat(RunEnd.why(run, now)).contains("the last step is done");
+        assertThat(RunEnd.reason(run, now)).contains("the last step is done");
         event("waiting", "it is given more steps");
-        assertThat(RunEnd.why(run, now)).isEmpty();
+        assertThat(RunEnd.reason(run, now)).isEmpty();
         event("failed", "the disk is full");
         Files.writeString(run.resolve("events.jsonl"), "{\"type\":\"wai", StandardOpenOption.APPEND);
-        assertThat(RunEnd.why(run, now)).contains("the disk is full");
+        assertThat(RunEnd.reason(run, now)).contains("the disk is full");
     }
 
     @Test
-    void aRunThatWasBrokenOffIsGivenUpAfterAWhile() throws IOException {
+    void anInterruptedRunCountsAsEndedAfterATimeout() throws IOException {
         event("checkpoint", "checkpoint published");
         Instant written = Files.getLastModifiedTime(run.resolve("events.jsonl")).toInstant();
-        assertThat(RunEnd.why(run, written.plus(Duration.ofMinutes(9)))).isEmpty();
-        assertThat(RunEnd.why(run, written.plus(Duration.ofMinutes(11))).orElseThrow())
+        assertThat(RunEnd.reason(run, written.plus(Duration.ofMinutes(9)))).isEmpty();
+        assertThat(RunEnd.reason(run, written.plus(Duration.ofMinutes(11))).orElseThrow())
                 .startsWith("it was interrupted");
 
         event("ended", SUSPENDED);
-        assertThat(RunEnd.why(run, Instant.now())).isEmpty();
-        assertThat(RunEnd.why(run, Instant.now().plus(Duration.ofMinutes(11))).orElseThrow())
+        assertThat(RunEnd.reason(run, Instant.now())).isEmpty();
+        assertThat(RunEnd.reason(run, Instant.now().plus(Duration.ofMinutes(11))).orElseThrow())
                 .startsWith("its node shut down");
 
         Files.writeString(
                 run.resolve("events.jsonl"),
                 "{\"type\":\"ended\",\"reason\":\"any wording\",\"reason_code\":\"suspended\"}\n",
                 StandardOpenOption.APPEND);
-        assertThat(RunEnd.why(run, Instant.now())).isEmpty();
+        assertThat(RunEnd.reason(run, Instant.now())).isEmpty();
     }
 
     @Test
     void aRunWithALiveCoordinatorMayTakeAnyTimeForAStep() throws IOException {
         event("generation", "a worker joined");
         Instant nextDay = Instant.now().plus(Duration.ofDays(1));
-        FolderLock coordinator = FolderLock.take(run, 1, 0);
-        assertThat(RunEnd.why(run, nextDay)).isEmpty();
+        FolderLock coordinator = FolderLock.acquire(run, 1, 0);
+        assertThat(RunEnd.reason(run, nextDay)).isEmpty();
         coordinator.close();
-        assertThat(RunEnd.why(run, nextDay)).isPresent();
+        assertThat(RunEnd.reason(run, nextDay)).isPresent();
         FolderLock.borrow(run).close();
     }
 

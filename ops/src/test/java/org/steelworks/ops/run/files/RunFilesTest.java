@@ -147,7 +147,7 @@ class RunFilesTest {
     private RunDataFile data() {
         Path dir = folder.resolve("D");
         try {
-            return RunDataFile.read(dir) == null ? DataFiles.begun(dir) : DataFiles.open(dir, RunDataFile.read(dir));
+            return RunDataFile.read(dir) == null ? DataFiles.singleSet(dir) : DataFiles.open(dir, RunDataFile.read(dir));
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
@@ -186,8 +186,8 @@ class RunFilesTest {
             }
 
             @Override
-            public void publishFailed(long step, Reason why) {
-                checkpoints.add("failed " + step + ": " + why);
+            public void publishFailed(long step, Reason reason) {
+                checkpoints.add("failed " + step + ": " + reason);
             }
         });
         files.generation(plan, FINGERPRINT, 1e9);
@@ -233,10 +233,10 @@ class RunFilesTest {
     }
 
     private static StableStep step(long step) {
-        return took(1.5, decision(step));
+        return withDuration(1.5, decision(step));
     }
 
-    private static StableStep took(double seconds, Decision decision) {
+    private static StableStep withDuration(double seconds, Decision decision) {
         return new StableStep(decision, (long) (seconds * SECOND), decision.step() == 2 ? SECOND / 4 : 0);
     }
 
@@ -252,7 +252,7 @@ class RunFilesTest {
     @Test
     void shouldWriteLedgerAndMetricsOncePerStepWithTheTimeItTook() throws Exception {
         RunFiles files = open(1);
-        get(files.record(List.of(took(2, decision(1)))));
+        get(files.record(List.of(withDuration(2, decision(1)))));
         RunPorts.Durable durable = (RunPorts.Durable) get(files.record(List.of(step(2), step(3))));
 
         assertThat(durable.progress().step()).isEqualTo(3);
@@ -295,7 +295,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldGoOnWhereACrashLeftTheMetricsBehindTheLedger() throws Exception {
+    void shouldResumeIfACrashLeftFewerMetricsThanLedgerSteps() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2), step(3))));
         get(files.close());
@@ -304,12 +304,12 @@ class RunFilesTest {
         Files.writeString(metrics, lines.get(0) + "\n" + lines.get(1).substring(0, 20));
         String ledger = Files.readString(folder.resolve("D/ledger.jsonl"));
 
-        RunFiles again = files(1, new FlushSchedule(1, SECOND));
-        assertThat(get(again.open()))
+        RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
+        assertThat(get(reopened.open()))
                 .isEqualTo(new RunPorts.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
-        begin(again, plan(2, Base.initial()));
-        assertThat(get(again.record(List.of(step(2), step(3))))).isInstanceOf(RunPorts.Durable.class);
-        get(again.close());
+        begin(reopened, plan(2, Base.initial()));
+        assertThat(get(reopened.record(List.of(step(2), step(3))))).isInstanceOf(RunPorts.Durable.class);
+        get(reopened.close());
 
         assertThat(lines("metrics.jsonl").stream().map(l -> l.get("step").longValue()))
                 .containsExactly(1L, 2L, 3L);
@@ -317,13 +317,13 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldAnswerAReplayThatDiffersWithTheItemAndLeaveTheFilesAsTheyWere() throws Exception {
+    void shouldReportAReplayMismatchWithoutChangingTheFiles() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
         String ledger = Files.readString(folder.resolve("D/ledger.jsonl"));
         Decision other = new Decision(2, true, 2, 4.5, 0.25, 1, 1e-3, new Digest128(9, 9), null, null, null, List.of());
 
-        RunPorts.Outcome outcome = get(files.record(List.of(took(1.5, other))));
+        RunPorts.Outcome outcome = get(files.record(List.of(withDuration(1.5, other))));
 
         assertThat(((RunPorts.Differs) outcome).reason())
                 .startsWith("step 2 does not repeat the ledger: gradient digest");
@@ -332,7 +332,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldHoldAGroupBackUntilItIsAskedFor() throws Exception {
+    void shouldDelayAGroupCommitUntilFlushed() throws Exception {
         RunFiles files = files(1, new FlushSchedule(100, 3600 * SECOND));
         get(files.open());
         begin(files, plan(1, Base.initial()));
@@ -346,7 +346,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldCallAStepRecordedOnceOthersHaveCopies() throws Exception {
+    void shouldAcknowledgeAStepOnlyAfterReplication() throws Exception {
         AtomicBoolean copied = new AtomicBoolean();
         copies = new Copies() {
             @Override
@@ -388,7 +388,7 @@ class RunFilesTest {
                 null,
                 List.of());
         nowNs.set(SECOND);
-        get(files.record(List.of(took(1.5, skipped))));
+        get(files.record(List.of(withDuration(1.5, skipped))));
         get(files.close());
 
         assertThat(lines("metrics.jsonl").get(0).get("loss").isNull()).isTrue();
@@ -397,7 +397,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldWriteEventsWithTheTimeOfRecoveryOnlyWhereThereIsOne() throws Exception {
+    void shouldWriteTheRecoveryTimeOnlyInRecoveryEvents() throws Exception {
         RunFiles files = open(1);
         files.event(new RunNotice(RunNotice.Type.LOST, 3, "node-1/w0", 7, Reason.plain("was killed"), Double.NaN));
         files.event(new RunNotice(RunNotice.Type.RECOVERED, 4, "", 8, Reason.plain("decided"), 1.25));
@@ -438,11 +438,11 @@ class RunFilesTest {
     }
 
     private BucketGroup write(int parity, long step, Member member) throws IOException {
-        List<Bucket> mine = BUCKETS.buckets().stream()
+        List<Bucket> buckets = BUCKETS.buckets().stream()
                 .filter(b -> b.ordinal() % 2 == parity)
                 .toList();
         return new BucketGroupWriter(new DirectoryStore(folder.resolve("D/checkpoints")))
-                .write(step, member.worker().toString(), mine, (bucket, use) -> {
+                .write(step, member.worker().toString(), buckets, (bucket, use) -> {
                     ByteBuffer zeros = ByteBuffer.allocateDirect(4 * bucket.length());
                     use.with(zeros, zeros.duplicate(), zeros.duplicate());
                 });
@@ -476,9 +476,9 @@ class RunFilesTest {
         await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published 2"));
         RunPorts.FoundBase found = get(files.findBase(Chapter.first(FINGERPRINT)));
         assertThat(found.base()).isEqualTo(Base.checkpoint(2, 2, "step-00000002"));
-        RunPorts.FoundBase foreign = get(files.findBase(Chapter.first(new Fingerprint(Map.of("threads", "2")))));
-        assertThat(foreign.base()).isEqualTo(Base.initial());
-        assertThat(foreign.reason().english()).contains("threads");
+        RunPorts.FoundBase mismatched = get(files.findBase(Chapter.first(new Fingerprint(Map.of("threads", "2")))));
+        assertThat(mismatched.base()).isEqualTo(Base.initial());
+        assertThat(mismatched.reason().english()).contains("threads");
         get(files.close());
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
@@ -500,15 +500,15 @@ class RunFilesTest {
                 .as("the checkpoint of other workers counts as the chapter's own")
                 .isEqualTo(Base.checkpoint(2, 2, opening));
         files.generation(plan(2, Base.checkpoint(2, 2, opening)), other, 1e9);
-        assertThat(get(files.record(List.of(took(1, otherwise(3)))))).isInstanceOf(RunPorts.Durable.class);
+        assertThat(get(files.record(List.of(withDuration(1, divergentDecision(3)))))).isInstanceOf(RunPorts.Durable.class);
         get(files.close());
 
-        RunFiles again = files(1, new FlushSchedule(1, SECOND));
-        assertThat(get(again.open())).isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second, false, null));
-        begin(again, plan(3, Base.checkpoint(2, 2, opening)));
-        assertThat(get(again.record(List.of(took(1, otherwise(3)), step(4))))).isInstanceOf(RunPorts.Durable.class);
-        assertThat(get(again.record(List.of(step(3))))).isInstanceOf(RunPorts.Differs.class);
-        get(again.close());
+        RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
+        assertThat(get(reopened.open())).isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second, false, null));
+        begin(reopened, plan(3, Base.checkpoint(2, 2, opening)));
+        assertThat(get(reopened.record(List.of(withDuration(1, divergentDecision(3)), step(4))))).isInstanceOf(RunPorts.Durable.class);
+        assertThat(get(reopened.record(List.of(step(3))))).isInstanceOf(RunPorts.Differs.class);
+        get(reopened.close());
 
         List<JsonNode> metrics = lines("metrics.jsonl");
         assertThat(metrics.stream().map(line -> line.get("step").longValue())).containsExactly(1L, 2L, 3L, 4L, 3L, 4L);
@@ -589,21 +589,21 @@ class RunFilesTest {
         train(files, 0, 2);
         pass(files, 3);
         train(files, 2, 8);
-        Reason why = get(files.withShards(shards -> shards.damaged("node-1", damage("b"))));
-        assertThat(why.english()).contains("/b.bin on node-1", "before step 7");
+        Reason reason = get(files.withShards(shards -> shards.damaged("node-1", damage("b"))));
+        assertThat(reason.english()).contains("/b.bin on node-1", "before step 7");
         train(files, 8, 10);
-        files.event(RunNotice.of(RunNotice.Type.FAILED, 1, "", 10, why));
+        files.event(RunNotice.of(RunNotice.Type.FAILED, 1, "", 10, reason));
         get(files.close());
         assertThat(kept()).containsExactly("6", "8.doubtful", "10.doubtful");
 
         repaired = List.of(damage("b"));
-        RunFiles again = files(1, FlushSchedule.DEFAULT);
-        RunPorts.History history = get(again.open());
-        assertThat(get(again.distrust(history.chapter(), history.doubt().trusted(), "damage"))
+        RunFiles reopened = files(1, FlushSchedule.DEFAULT);
+        RunPorts.History history = get(reopened.open());
+        assertThat(get(reopened.rollBack(history.chapter(), history.doubt().trusted(), "damage"))
                         .step())
                 .isEqualTo(6);
-        begin(again, plan(2, Base.checkpoint(6, 6, "step-00000006")));
-        get(again.close());
+        begin(reopened, plan(2, Base.checkpoint(6, 6, "step-00000006")));
+        get(reopened.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()).doubt()).isNull();
     }
 
@@ -632,7 +632,7 @@ class RunFilesTest {
         get(files.record(List.of(step(3), step(4))));
         publish(files, 4);
 
-        Chapter second = get(files.distrust(Chapter.first(FINGERPRINT), 3, "copies differ"));
+        Chapter second = get(files.rollBack(Chapter.first(FINGERPRINT), 3, "copies differ"));
 
         assertThat(second)
                 .isEqualTo(new Chapter(2, 2, FINGERPRINT, "copies differ; set aside: step-00000004.doubtful"));
@@ -663,7 +663,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldNotGoBackBehindTheOpeningCheckpointOfAChapter() throws Exception {
+    void shouldNotRollBackPastTheOpeningCheckpointOfAChapter() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
         publish(files, 2);
@@ -679,12 +679,12 @@ class RunFilesTest {
     }
 
     /** A decision with a different gradient digest, as workers with another fingerprint would produce. */
-    private static Decision otherwise(long step) {
+    private static Decision divergentDecision(long step) {
         return new Decision(step, true, step, 4.5, 0.25, 1, 1e-3, new Digest128(-1, step), null, null, null, List.of());
     }
 
     @Test
-    void shouldKeepInACheckpointTheDataThatWereUsedByThen() throws Exception {
+    void shouldRecordOnlyConsumedDataInACheckpoint() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
         get(files.addData(DataFiles.addition('b', 4)));
@@ -698,7 +698,7 @@ class RunFilesTest {
         CheckpointCatalog catalog = new CheckpointCatalog(new DirectoryStore(folder.resolve("D/checkpoints")));
         assertThat(catalog.open(2).manifest().facts().dataLedger())
                 .as("none of the added samples was trained by step 2")
-                .isEqualTo(DataFiles.begun(folder).ledger().toCanonicalJson());
+                .isEqualTo(DataFiles.singleSet(folder).ledger().toCanonicalJson());
         assertThat(catalog.open(3).manifest().facts().dataLedger())
                 .isEqualTo(data().ledger().toCanonicalJson())
                 .contains("\"first_sample\":16");
@@ -717,7 +717,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldRefuseDataOfARunThatIsOver() throws Exception {
+    void shouldRejectNewDataAfterClosing() throws Exception {
         RunFiles files = open(1);
         get(files.close());
 
@@ -742,7 +742,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldGiveASaveUpWhenItsGenerationEnds() throws Exception {
+    void shouldAbandonASaveWhenItsGenerationEnds() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1))));
         files.part(saved(A, 1, write(0, 1, A)), false);
@@ -757,7 +757,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldTellWhyAMembersPartFailed() throws Exception {
+    void shouldReportWhyAMembersPartFailed() throws Exception {
         RunFiles files = open(1);
 
         files.part(new WorkerProtocol.SaveFailed(new RunId("run-1"), A, 1, 3, "no space left"), false);

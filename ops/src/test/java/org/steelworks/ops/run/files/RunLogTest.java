@@ -84,14 +84,14 @@ class RunLogTest {
     }
 
     @Test
-    void aLogThatEndsAmidALineGoesOnWithANewOne() throws Exception {
+    void aPartialLastLineIsTerminatedBeforeAppending() throws Exception {
         Files.writeString(dir.resolve(RunLog.FILE), "whole\ntorn");
         new RunLog(dir, clock).accept(stepped(3));
         assertEquals("whole\ntorn\n" + STEP_3, text());
     }
 
     @Test
-    void linesWaitForADiskThatRefusesThem() throws Exception {
+    void linesStayQueuedWhileWritesFail() throws Exception {
         Path blocked = dir.resolve("later");
         RunLog log = new RunLog(blocked, clock);
         log.accept(stepped(3));

@@ -22,7 +22,7 @@ import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.text.tokens.Tokenizer;
 
 class AnswerJudgeTest {
-    private static void nothing() {}
+    private static void noOp() {}
 
     private static final String OPTIONS = "\"choice_list\": [\"red\", \"green\", \"blue\", \"grey\"]";
 
@@ -43,7 +43,7 @@ class AnswerJudgeTest {
                             tokenizer.encode(prompt),
                             row,
                             List.of(new RewardFunction.Answer(ids, ended)),
-                            AnswerJudgeTest::nothing)
+                            AnswerJudgeTest::noOp)
                     .get(0);
         }
     }
@@ -56,7 +56,7 @@ class AnswerJudgeTest {
         "gsm8k, it is 7, true, NO_ANSWER",
         "gsm8k, it is 7, false, CUT_OFF"
     })
-    void shouldSayWhatBecameOfAnAnswer(String rule, String answer, boolean ended, Verdict verdict) throws IOException {
+    void shouldGiveEachAnswerItsVerdict(String rule, String answer, boolean ended, Verdict verdict) throws IOException {
         RewardFunction.Judged judged = judged(settings(rule, List.of(), false), "q", "{\"answer\": 7}", answer, ended);
 
         assertThat(judged.verdict()).isEqualTo(verdict);
@@ -65,7 +65,7 @@ class AnswerJudgeTest {
     }
 
     @Test
-    void shouldReadTheOriginalsTableAndSeeThePromptOnlyWhereAsked() throws IOException {
+    void shouldReadSteelLlmRowsAndIncludeThePromptOnlyIfConfigured() throws IOException {
         String row = "{\"reward_model\": {\"ground_truth\": \"A\"}, \"extra_info\": {" + OPTIONS + "}}";
         String prompt = "Which? A. red B. green C. blue D. grey";
 
@@ -78,10 +78,10 @@ class AnswerJudgeTest {
     }
 
     @Test
-    void shouldTellAProgramOfPromptCompletionAnswerAndAllOtherFields() throws IOException {
-        Path heard = dir.resolve("heard");
+    void shouldSendAllFieldsToTheRewardProgram() throws IOException {
+        Path receivedInput = dir.resolve("heard");
         Path program =
-                Files.writeString(dir.resolve("reward.sh"), "read -r line; echo \"$line\" > " + heard + "; echo -0.5");
+                Files.writeString(dir.resolve("reward.sh"), "read -r line; echo \"$line\" > " + receivedInput + "; echo -0.5");
 
         RewardFunction.Judged judged = judged(
                 settings("", List.of("sh", program.toString()), false),
@@ -92,7 +92,7 @@ class AnswerJudgeTest {
 
         assertThat(judged.reward()).isEqualTo(-0.5);
         assertThat(judged.verdict()).isEqualTo(Verdict.WRONG);
-        assertThat(heard)
+        assertThat(receivedInput)
                 .hasContent("{\"prompt\":\"1 + 1\",\"answer\":\"2\",\"level\":3,\"completion\":\"zwei \\u2260 3\"}\n");
     }
 
@@ -114,20 +114,20 @@ class AnswerJudgeTest {
         "so #### 40.0, 40",
         "-0.0, 0"
     })
-    void shouldRewardTheNumberThatAKeySpells(String key, String said) throws IOException {
+    void shouldAcceptEquivalentSpellingsOfANumber(String key, String generated) throws IOException {
         ObjectiveSpec.Grpo settings = settings("gsm8k", List.of(), false);
         ObjectNode row = JsonNodeFactory.instance.objectNode().put("answer", key);
         assertThat(RewardKeys.of(settings).problem(row)).isEmpty();
         String stored = RewardKeys.of(settings).stored(row).toString();
 
-        assertThat(judged(settings, "q", stored, "#### " + said, true).verdict())
+        assertThat(judged(settings, "q", stored, "#### " + generated, true).verdict())
                 .isEqualTo(Verdict.RIGHT);
         assertThat(judged(settings, "q", stored, "#### 4", true).verdict()).isEqualTo(Verdict.WRONG);
     }
 
     /** A run that resumes must give the rewards that it gave before. */
     @Test
-    void shouldJudgeRowsOfEarlierVersionsAsTheyDid() throws IOException {
+    void shouldKeepTheRewardsOfRowsFromEarlierVersions() throws IOException {
         assertThat(judged(settings("gsm8k", List.of(), false), "q", "{\"answer\": 40.0}", "#### 40", true)
                         .verdict())
                 .isEqualTo(Verdict.WRONG);

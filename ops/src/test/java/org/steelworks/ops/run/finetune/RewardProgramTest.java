@@ -16,9 +16,9 @@ import org.steelworks.core.reward.RewardFailed;
 
 /** Tests typical reward programs, written as shell scripts so that they run on every machine. */
 class RewardProgramTest {
-    private static final Duration SOON = Duration.ofSeconds(1);
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
-    private static void nothing() {}
+    private static void noOp() {}
 
     @TempDir
     Path dir;
@@ -41,9 +41,9 @@ class RewardProgramTest {
                 read line; for i in 1 2 3 4 5 6; do echo loading >&2; sleep 0.3; done; echo 1
                 read line; sleep 1.8; echo 2
                 """;
-        try (RewardProgram program = program(script, SOON)) {
-            assertThat(program.reward("a", RewardProgramTest::nothing)).isEqualTo(1);
-            assertThat(program.reward("b", RewardProgramTest::nothing)).isEqualTo(2);
+        try (RewardProgram program = program(script, SHORT_TIMEOUT)) {
+            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThat(program.reward("b", RewardProgramTest::noOp)).isEqualTo(2);
         }
         assertThat(starts()).isEqualTo(1);
     }
@@ -53,28 +53,28 @@ class RewardProgramTest {
     }
 
     @Test
-    void shouldAskAProgramThatStaysLineByLine() throws IOException {
+    void shouldReuseAPersistentProgram() throws IOException {
         try (RewardProgram program = program("echo start >> LOG\nwhile read line; do echo ${#line}; done")) {
-            assertThat(program.reward("abc", RewardProgramTest::nothing)).isEqualTo(3);
-            assertThat(program.reward("abcde", RewardProgramTest::nothing)).isEqualTo(5);
+            assertThat(program.reward("abc", RewardProgramTest::noOp)).isEqualTo(3);
+            assertThat(program.reward("abcde", RewardProgramTest::noOp)).isEqualTo(5);
         }
         assertThat(starts()).isEqualTo(1);
     }
 
     @Test
-    void shouldStartAProgramAgainThatAnswersOnce() throws IOException {
+    void shouldRestartAOneShotProgram() throws IOException {
         try (RewardProgram program = program("echo start >> LOG\nread line; echo 0.5")) {
-            assertThat(program.reward("a", RewardProgramTest::nothing)).isEqualTo(0.5);
-            assertThat(program.reward("b", RewardProgramTest::nothing)).isEqualTo(0.5);
+            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(0.5);
+            assertThat(program.reward("b", RewardProgramTest::noOp)).isEqualTo(0.5);
         }
         assertThat(starts()).isEqualTo(2);
     }
 
     @Test
-    void shouldEndTheInputOfAProgramThatWaitsForThat() throws IOException {
-        try (RewardProgram program = program("wc -c", SOON)) {
-            assertThat(program.reward("abc", RewardProgramTest::nothing)).isEqualTo(4);
-            assertThat(program.reward("abcde", RewardProgramTest::nothing)).isEqualTo(6);
+    void shouldCloseStdinForAProgramThatReadsToEof() throws IOException {
+        try (RewardProgram program = program("wc -c", SHORT_TIMEOUT)) {
+            assertThat(program.reward("abc", RewardProgramTest::noOp)).isEqualTo(4);
+            assertThat(program.reward("abcde", RewardProgramTest::noOp)).isEqualTo(6);
         }
     }
 
@@ -87,34 +87,34 @@ class RewardProgramTest {
                 "echo no such column >&2; exit 3 | it ended without a number, exit code 3; its last output: no such column",
                 "sleep 100 | it printed nothing within 1 s"
             })
-    void shouldGiveUpAfterThreeTriesWithLastWords(String script, String why) throws IOException {
-        try (RewardProgram program = program("echo start >> LOG\n" + script, SOON)) {
-            assertThatThrownBy(() -> program.reward("{\"answer\": 7}", RewardProgramTest::nothing))
+    void shouldFailAfterThreeAttemptsAndQuoteTheOutput(String script, String message) throws IOException {
+        try (RewardProgram program = program("echo start >> LOG\n" + script, SHORT_TIMEOUT)) {
+            assertThatThrownBy(() -> program.reward("{\"answer\": 7}", RewardProgramTest::noOp))
                     .isInstanceOf(RewardFailed.class)
                     .hasMessageContaining("failed 3 times")
-                    .hasMessageContaining(why)
+                    .hasMessageContaining(message)
                     .hasMessageContaining("{\"answer\": 7}");
         }
         assertThat(starts()).isEqualTo(3);
     }
 
     @Test
-    void shouldSayThatThereIsNoSuchProgram() {
-        try (RewardProgram program = new RewardProgram(List.of("/no/such/program"), SOON, false)) {
-            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::nothing))
+    void shouldReportAMissingProgram() {
+        try (RewardProgram program = new RewardProgram(List.of("/no/such/program"), SHORT_TIMEOUT, false)) {
+            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::noOp))
                     .hasMessageContaining("cannot be started");
         }
     }
 
     @Test
-    void shouldForgetTheAnswerOfALineThatWasGivenUp() throws IOException {
+    void shouldDiscardTheReplyToACancelledRequest() throws IOException {
         try (RewardProgram program = program("while read line; do [ $line = slow ] && sleep 2; echo ${#line}; done")) {
-            assertThat(program.reward("a", RewardProgramTest::nothing)).isEqualTo(1);
+            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
             assertThatThrownBy(() -> program.reward("slow", () -> {
                         throw new IllegalStateException("given up");
                     }))
                     .hasMessage("given up");
-            assertThat(program.reward("ab", RewardProgramTest::nothing)).isEqualTo(2);
+            assertThat(program.reward("ab", RewardProgramTest::noOp)).isEqualTo(2);
         }
     }
 
@@ -122,10 +122,10 @@ class RewardProgramTest {
     @Test
     void aConfinedProgramIsNotShownTheHubsTokenFile() {
         List<String> command = List.of("sh", "-c", "[ \"$HF_TOKEN_PATH\" = /dev/null ]; echo $?");
-        try (RewardProgram confined = new RewardProgram(command, RewardProgram.LIMIT, true);
-                RewardProgram free = new RewardProgram(command, RewardProgram.LIMIT, false)) {
+        try (RewardProgram confined = new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, true);
+                RewardProgram unconfined = new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, false)) {
             assertThat(confined.reward("{}", () -> {})).isZero();
-            assertThat(free.reward("{}", () -> {})).isEqualTo(1);
+            assertThat(unconfined.reward("{}", () -> {})).isEqualTo(1);
         }
     }
 }

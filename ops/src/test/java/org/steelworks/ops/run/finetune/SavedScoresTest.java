@@ -19,9 +19,9 @@ class SavedScoresTest {
 
     /** Scores one pair per token, and returns the tokens whose scores had to be computed. */
     private List<Integer> pass(int model, int... tokens) throws IOException {
-        List<Integer> asked = new ArrayList<>();
+        List<Integer> computed = new ArrayList<>();
         RowScorer scorer = (rows, count) -> {
-            asked.add(rows[0]);
+            computed.add(rows[0]);
             return new double[] {rows[0] / 3.0, model};
         };
         try (SavedScores scores = new SavedScores(folder.resolve("scores"), scorer, new Digest128(model, 0))) {
@@ -29,7 +29,7 @@ class SavedScoresTest {
                 assertThat(scores.score(new int[] {token, 0}, 2)).containsExactly(token / 3.0, model);
             }
         }
-        return asked;
+        return computed;
     }
 
     @Test

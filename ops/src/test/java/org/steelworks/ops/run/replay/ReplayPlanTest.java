@@ -17,14 +17,14 @@ class ReplayPlanTest {
     }
 
     private static List<String> cut(List<Chapter> chapters, long from, long to, ReplayPlan.Kept... kept) {
-        return ReplayPlan.cut(ReplayPlan.chapters(chapters, from, to), List.of(kept)).stream()
+        return ReplayPlan.splitAtCheckpoints(ReplayPlan.chapters(chapters, from, to), List.of(kept)).stream()
                 .map(part ->
                         part.from() + "-" + part.to() + " by " + part.chapter().fingerprint())
                 .toList();
     }
 
     @Test
-    void shouldCutBehindEachCheckpointInsideTheRange() {
+    void shouldSplitAfterEachCheckpointInTheRange() {
         List<Chapter> chapters = List.of(Chapter.first(null));
 
         assertThat(cut(chapters, 5, 30, kept(4, ONE), kept(10, ONE), kept(20, ONE), kept(30, ONE), kept(40, ONE)))
@@ -34,7 +34,7 @@ class ReplayPlanTest {
     }
 
     @Test
-    void shouldCutAtChaptersAndTakeNoCheckpointThatALaterOneSuperseded() {
+    void shouldSplitAtChaptersAndIgnoreSupersededCheckpoints() {
         List<Chapter> chapters = List.of(Chapter.first(null), new Chapter(2, 10, TWO, "threads was 1, now 2"));
 
         assertThat(cut(chapters, 1, 30, kept(5, ONE), kept(10, ONE), kept(15, ONE), kept(20, TWO)))

@@ -23,86 +23,86 @@ class VerifyTrackerTest {
 
     @Test
     void shouldGiveThePartOfALostProcessToAnother() {
-        VerifyTracker book = new VerifyTracker(List.of(A, B), List.of());
+        VerifyTracker tracker = new VerifyTracker(List.of(A, B), List.of());
 
-        assertThat(book.deal("p", ONE)).contains(A);
-        assertThat(book.deal("p", ONE)).isEmpty();
-        assertThat(book.deal("q", ONE)).contains(B);
-        book.computed("p", 4);
-        assertThat(book.done()).isEqualTo(4);
-        book.lost("p");
-        assertThat(book.done()).isZero();
-        assertThat(book.verified("p", verdict(A, null)))
+        assertThat(tracker.assign("p", ONE)).contains(A);
+        assertThat(tracker.assign("p", ONE)).isEmpty();
+        assertThat(tracker.assign("q", ONE)).contains(B);
+        tracker.computed("p", 4);
+        assertThat(tracker.done()).isEqualTo(4);
+        tracker.lost("p");
+        assertThat(tracker.done()).isZero();
+        assertThat(tracker.verified("p", verdict(A, null)))
                 .as("it is not the dead one's")
                 .isFalse();
-        assertThat(book.verified("q", verdict(B, null))).isTrue();
-        assertThat(book.decided()).isFalse();
-        assertThat(book.deal("q", ONE)).contains(A);
-        assertThat(book.verified("q", verdict(A, null))).isTrue();
+        assertThat(tracker.verified("q", verdict(B, null))).isTrue();
+        assertThat(tracker.decided()).isFalse();
+        assertThat(tracker.assign("q", ONE)).contains(A);
+        assertThat(tracker.verified("q", verdict(A, null))).isTrue();
 
-        assertThat(book.decided()).isTrue();
-        assertThat(book.done()).isEqualTo(book.total()).isEqualTo(20);
-        assertThat(book.verdicts()).extracting(VerifiedPart::from).containsExactly(1L, 11L);
+        assertThat(tracker.decided()).isTrue();
+        assertThat(tracker.done()).isEqualTo(tracker.total()).isEqualTo(20);
+        assertThat(tracker.verdicts()).extracting(VerifiedPart::from).containsExactly(1L, 11L);
     }
 
     @Test
     void shouldGiveAProcessChaptersOfAnyThreadCount() {
         Part part = new Part(Chapter.first(new Fingerprint(Map.of("threads", "1"))), 1, 10, 10);
 
-        assertThat(new VerifyTracker(List.of(part), List.of()).deal("p", new Fingerprint(Map.of("threads", "2"))))
+        assertThat(new VerifyTracker(List.of(part), List.of()).assign("p", new Fingerprint(Map.of("threads", "2"))))
                 .contains(part);
     }
 
     @Test
-    void shouldLookForTheFirstDifferenceAlone() {
-        VerifyTracker book = new VerifyTracker(List.of(A, B, new Part(FIRST, 21, 30, 40)), List.of());
-        book.deal("p", ONE);
-        book.deal("q", ONE);
+    void shouldSearchOnlyForTheFirstMismatch() {
+        VerifyTracker tracker = new VerifyTracker(List.of(A, B, new Part(FIRST, 21, 30, 40)), List.of());
+        tracker.assign("p", ONE);
+        tracker.assign("q", ONE);
 
-        book.verified("q", verdict(B, "step 12"));
+        tracker.verified("q", verdict(B, "step 12"));
 
-        assertThat(book.deal("q", ONE)).as("what is behind it").isEmpty();
-        assertThat(book.decided()).as("an earlier step may differ").isFalse();
-        book.verified("p", verdict(A, "step 3"));
-        assertThat(book.decided()).isTrue();
-        assertThat(book.firstDifference()).map(VerifiedPart::difference).contains("step 3");
+        assertThat(tracker.assign("q", ONE)).as("what is behind it").isEmpty();
+        assertThat(tracker.decided()).as("an earlier step may differ").isFalse();
+        tracker.verified("p", verdict(A, "step 3"));
+        assertThat(tracker.decided()).isTrue();
+        assertThat(tracker.firstDifference()).map(VerifiedPart::difference).contains("step 3");
     }
 
     @Test
-    void shouldGivePartsOnlyToMachinesThatComputeTheirBits() {
-        VerifyTracker book = new VerifyTracker(List.of(A, C), List.of());
+    void shouldAssignPartsOnlyToMatchingFingerprints() {
+        VerifyTracker tracker = new VerifyTracker(List.of(A, C), List.of());
 
-        assertThat(book.useless(new Fingerprint(Map.of("libtorch", "3")))).isPresent();
-        assertThat(book.useless(TWO)).isEmpty();
-        assertThat(book.deal("two", TWO)).contains(C);
-        assertThat(book.useless(TWO)).as("its part may be lost").isEmpty();
-        book.verified("two", verdict(C, null));
-        assertThat(book.useless(TWO)).hasValueSatisfying(why -> assertThat(why).contains("libtorch"));
+        assertThat(tracker.incompatibility(new Fingerprint(Map.of("libtorch", "3")))).isPresent();
+        assertThat(tracker.incompatibility(TWO)).isEmpty();
+        assertThat(tracker.assign("two", TWO)).contains(C);
+        assertThat(tracker.incompatibility(TWO)).as("its part may be lost").isEmpty();
+        tracker.verified("two", verdict(C, null));
+        assertThat(tracker.incompatibility(TWO)).hasValueSatisfying(reason -> assertThat(reason).contains("libtorch"));
 
-        book.passOver("nobody computes them");
+        tracker.skipUnmatchedChapters("nobody computes them");
 
-        assertThat(book.decided()).isTrue();
-        assertThat(book.verdicts().get(0).base()).isNull();
-        assertThat(book.verdicts().get(0).notes()).singleElement().asString().contains("chapter 1", "nobody");
+        assertThat(tracker.decided()).isTrue();
+        assertThat(tracker.verdicts().get(0).base()).isNull();
+        assertThat(tracker.verdicts().get(0).notes()).singleElement().asString().contains("chapter 1", "nobody");
     }
 
     @Test
     void shouldWaitForAMachineThatHasComputedPartOfAChapter() {
-        VerifyTracker book = new VerifyTracker(List.of(A, B), List.of());
-        book.deal("p", ONE);
-        book.verified("p", verdict(A, null));
+        VerifyTracker tracker = new VerifyTracker(List.of(A, B), List.of());
+        tracker.assign("p", ONE);
+        tracker.verified("p", verdict(A, null));
 
-        book.passOver("the other machine computes other bits");
+        tracker.skipUnmatchedChapters("the other machine computes other bits");
 
-        assertThat(book.decided()).isFalse();
-        assertThat(book.deal("again", ONE)).contains(B);
+        assertThat(tracker.decided()).isFalse();
+        assertThat(tracker.assign("again", ONE)).contains(B);
     }
 
     @Test
-    void shouldKeepWhatWasVerifiedBeforeButLookAgainAtDifferences() {
-        VerifyTracker book = new VerifyTracker(List.of(A, B), List.of(verdict(A, null), verdict(B, "step 12")));
+    void shouldKeepVerifiedPartsButRecheckMismatches() {
+        VerifyTracker tracker = new VerifyTracker(List.of(A, B), List.of(verdict(A, null), verdict(B, "step 12")));
 
-        assertThat(book.done()).isEqualTo(10);
-        assertThat(book.deal("p", ONE)).contains(B);
+        assertThat(tracker.done()).isEqualTo(10);
+        assertThat(tracker.assign("p", ONE)).contains(B);
     }
 }

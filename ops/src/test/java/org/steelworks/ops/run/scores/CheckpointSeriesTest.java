@@ -36,9 +36,9 @@ class CheckpointSeriesTest {
 
         TinyModel.writeCheckpoints(run, 2, 3);
         assertThat(series.next()).isEqualTo(new NextCheckpoint.Take(2));
-        assertThat(series.passedOver(2)).as("it is there and whole").isEmpty();
+        assertThat(series.skipReason(2)).as("it is there and whole").isEmpty();
         new DirectoryStore(run.resolve("checkpoints")).delete("step-00000002");
-        assertThat(series.passedOver(2).orElseThrow()).contains("step 2").contains("checkpoint.keep");
+        assertThat(series.skipReason(2).orElseThrow()).contains("step 2").contains("checkpoint.keep");
         series.done(2);
 
         assertThat(series.next()).isEqualTo(new NextCheckpoint.Take(3));
@@ -54,7 +54,7 @@ class CheckpointSeriesTest {
     }
 
     @Test
-    void onlyARunHasSeveral() {
+    void rejectsAFolderThatIsNotARun() {
         assertThatThrownBy(() ->
                         CheckpointSeries.of(EvalSpec.of(run, List.of(EvalTask.CMMLU), run, run), Clock.systemUTC()))
                 .isInstanceOf(NoSuchFileException.class)

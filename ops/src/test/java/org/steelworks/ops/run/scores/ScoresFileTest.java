@@ -17,8 +17,8 @@ class ScoresFileTest {
     @TempDir
     private Path run;
 
-    private static Score score(long step, long chapter, double value, String asked) {
-        return new Score(step, chapter, "cmmlu", "acc", value, 134, asked, NOON);
+    private static Score score(long step, long chapter, double value, String settings) {
+        return new Score(step, chapter, "cmmlu", "acc", value, 134, settings, NOON);
     }
 
     @Test
@@ -40,7 +40,7 @@ class ScoresFileTest {
     }
 
     @Test
-    void tornLinesAreNoErrorAndStayAlone() throws IOException {
+    void partialLinesAreIgnoredAndDoNotCorruptLaterOnes() throws IOException {
         ScoresFile.add(run, List.of(score(100, 1, 0.25, "a")));
         Files.writeString(run.resolve("scores.jsonl"), "{\"step\":200,\"task\":\"cm", StandardOpenOption.APPEND);
         assertThat(ScoresFile.read(run)).containsExactly(score(100, 1, 0.25, "a"));
@@ -51,7 +51,7 @@ class ScoresFileTest {
     }
 
     @Test
-    void aCurveHasWhatWasAskedAsTheNewestScoreAndOnePointForAStep() {
+    void aCurveUsesTheNewestSettingsAndOnePointPerStep() {
         List<ScoreCurve> curves = ScoreCurve.of(List.of(
                 score(100, 1, 0.9, "few questions"),
                 score(300, 1, 0.3, "all"),

@@ -28,7 +28,7 @@ class OpenArchivesTest {
         Archive used = archive("used");
         archives.add(JOB, used);
         archives.add(JOB, archive("abandoned"));
-        nowNs += OpenArchives.KEPT.toNanos() - 1;
+        nowNs += OpenArchives.RETENTION.toNanos() - 1;
         archives.use(used.facts().version());
         nowNs++;
         archives.expire();
@@ -37,11 +37,11 @@ class OpenArchivesTest {
 
     @Test
     void shouldMakeRoomOnlyByClosingAnIdleArchive() throws IOException {
-        for (int i = 0; i < OpenArchives.MOST; i++) {
+        for (int i = 0; i < OpenArchives.MAX_OPEN; i++) {
             assertThat(archives.add(JOB, archive("open " + i))).isTrue();
         }
         assertThat(archives.add(JOB, archive("too early"))).isFalse();
-        nowNs += OpenArchives.IDLE.toNanos();
+        nowNs += OpenArchives.EVICTABLE_AFTER.toNanos();
         assertThat(archives.add(JOB, archive("later"))).isTrue();
         assertThat(closed).containsExactly("too early", "open 0");
     }

@@ -33,8 +33,8 @@ class MirrorRulesTest {
                     List.of(),
                     checkpoints(10));
 
-    private static Writer writer(MirrorMark of, long fence, String dir) {
-        return new Writer(of.owner(), UUID.randomUUID(), fence, "node", dir);
+    private static Writer writer(MirrorMark ownerMark, long fence, String dir) {
+        return new Writer(ownerMark.owner(), UUID.randomUUID(), fence, "node", dir);
     }
 
     private static List<StoredCheckpoint> checkpoints(long... steps) {

@@ -126,7 +126,7 @@ class MirrorStorageTest {
     private List<S3Url> objects(String part) throws IOException {
         return storage.list(url).stream()
                 .map(S3Object::url)
-                .filter(one -> one.key().contains(part))
+                .filter(object -> object.key().contains(part))
                 .toList();
     }
 
@@ -156,7 +156,7 @@ class MirrorStorageTest {
         assertThat(proxy.requests())
                 .noneMatch(request -> isPut(request, "examples") || isPut(request, "step-00000120"));
         assertThat(objects("manifest.json"))
-                .extracting(one -> one.parent().name())
+                .extracting(object -> object.parent().name())
                 .containsExactlyInAnyOrder("step-00000100", "step-00000120", "step-00000130");
         assertThat(objects("token")).isEmpty();
         assertThatThrownBy(() -> catchUp(run))

@@ -30,23 +30,23 @@ class FolderCopyTest {
     private Path folder;
 
     private final AtomicLong nowNs = new AtomicLong();
-    private Path theirs;
+    private Path remoteDir;
     private Path ours;
-    private StandbyBook book;
+    private StandbyBook tracker;
     private JobsFolder source;
     private FolderCopy copy;
 
     @BeforeEach
-    void make() throws IOException {
-        theirs = Files.createDirectories(folder.resolve("theirs")).toRealPath();
+    void setUp() throws IOException {
+        remoteDir = Files.createDirectories(folder.resolve("theirs")).toRealPath();
         ours = Files.createDirectories(folder.resolve("ours")).toRealPath();
-        book = new StandbyBook(theirs, nowNs::get);
-        source = new JobsFolder(theirs, book, nowNs::get);
+        tracker = new StandbyBook(remoteDir, nowNs::get);
+        source = new JobsFolder(remoteDir, tracker, nowNs::get);
         copy = new FolderCopy(ours, source);
     }
 
     private Path write(String name, byte[] bytes) throws IOException {
-        Path file = theirs.resolve(RUN).resolve(name);
+        Path file = remoteDir.resolve(RUN).resolve(name);
         Files.createDirectories(file.getParent());
         return Files.write(file, bytes);
     }
@@ -72,36 +72,36 @@ class FolderCopyTest {
     }
 
     private void copyAll() throws IOException {
-        copy.records(RUN);
-        copy.rest(RUN);
+        copy.copyRecords(RUN);
+        copy.copySubfolders(RUN);
     }
 
     @Test
     void shouldRepairOnlyTheEndOfALongLog() throws IOException {
-        byte[] shared = bytes(JobsFolder.PIECE, 1);
-        Path own = Files.createDirectories(ours.resolve(RUN)).resolve("metrics.jsonl");
-        Path sameFile = Files.createLink(folder.resolve("link"), Files.write(own, shared));
+        byte[] shared = bytes(JobsFolder.PIECE_BYTES, 1);
+        Path localFile = Files.createDirectories(ours.resolve(RUN)).resolve("metrics.jsonl");
+        Path sameFile = Files.createLink(folder.resolve("link"), Files.write(localFile, shared));
         int round = 0;
-        for (int end : new int[] {0, 900, 900, 300, 0, 500, 2 * JobsFolder.PIECE}) {
+        for (int end : new int[] {0, 900, 900, 300, 0, 500, 2 * JobsFolder.PIECE_BYTES}) {
             Path file = Files.write(write("metrics.jsonl", shared), bytes(end, ++round), StandardOpenOption.APPEND);
             Files.setLastModifiedTime(file, FileTime.fromMillis(round));
-            copy.records(RUN);
+            copy.copyRecords(RUN);
 
-            assertThat(Files.mismatch(own, file)).isEqualTo(-1);
-            assertThat(Files.isSameFile(own, sameFile)).isTrue();
+            assertThat(Files.mismatch(localFile, file)).isEqualTo(-1);
+            assertThat(Files.isSameFile(localFile, sameFile)).isTrue();
         }
-        Path other = write("metrics.jsonl", bytes(3 * JobsFolder.PIECE, 99));
-        copy.records(RUN);
-        assertThat(Files.mismatch(own, other)).isEqualTo(-1);
+        Path other = write("metrics.jsonl", bytes(3 * JobsFolder.PIECE_BYTES, 99));
+        copy.copyRecords(RUN);
+        assertThat(Files.mismatch(localFile, other)).isEqualTo(-1);
     }
 
     @Test
-    void shouldMakeTheFolderWhatTheOtherIsHoweverThatChanges() throws IOException {
+    void shouldMatchTheSourceAfterRandomChanges() throws IOException {
         SplittableRandom random = new SplittableRandom(Long.getLong("steel.seed", 23));
         for (int round = 0; round < 60; round++) {
             String name = "file-" + random.nextInt(4) + (random.nextBoolean() ? ".jsonl" : "/part.bin");
-            Path file = theirs.resolve(RUN).resolve(name);
-            int length = random.nextInt(4) == 0 ? random.nextInt(2 * JobsFolder.PIECE) : random.nextInt(200);
+            Path file = remoteDir.resolve(RUN).resolve(name);
+            int length = random.nextInt(4) == 0 ? random.nextInt(2 * JobsFolder.PIECE_BYTES) : random.nextInt(200);
             if (Files.exists(file) && random.nextBoolean()) {
                 Files.write(file, bytes(length, round), StandardOpenOption.APPEND);
             } else {
@@ -111,7 +111,7 @@ class FolderCopyTest {
             Files.setLastModifiedTime(file, FileTime.fromMillis(1_000_000 + round));
             if (random.nextInt(3) > 0) {
                 copyAll();
-                assertThat(files(ours)).as("round %s", round).isEqualTo(files(theirs));
+                assertThat(files(ours)).as("round %s", round).isEqualTo(files(remoteDir));
             }
         }
     }
@@ -122,15 +122,15 @@ class FolderCopyTest {
         Files.createDirectories(ours.resolve(RUN));
         Files.writeString(ours.resolve(RUN).resolve("metrics.jsonl"), "{\"step\":1}\n{\"step\":2,\"seconds\":0.7}\n");
 
-        copy.records(RUN);
+        copy.copyRecords(RUN);
 
-        assertThat(files(ours)).isEqualTo(files(theirs));
+        assertThat(files(ours)).isEqualTo(files(remoteDir));
     }
 
     @Test
-    void shouldCopyWholeCheckpointsAndLetThemGoWithTheOther() throws IOException {
+    void shouldCopyCompleteCheckpointsAndReplicateDeletions() throws IOException {
         write("checkpoints/step-00000010/manifest.json", bytes(50, 1));
-        write("checkpoints/step-00000010/part-0.safetensors", bytes(JobsFolder.PIECE + 9, 2));
+        write("checkpoints/step-00000010/part-0.safetensors", bytes(JobsFolder.PIECE_BYTES + 9, 2));
         write("checkpoints/step-00000020.tmp/part-0.safetensors", bytes(9, 3));
         write("plots/loss.svg.next", bytes(9, 4));
         copyAll();
@@ -139,7 +139,7 @@ class FolderCopyTest {
                         "checkpoints/step-00000010/manifest.json", "checkpoints/step-00000010/part-0.safetensors");
 
         write("checkpoints/step-00000020/manifest.json", bytes(50, 4));
-        Files.move(theirs.resolve(RUN).resolve("checkpoints/step-00000010"), folder.resolve("gone"));
+        Files.move(remoteDir.resolve(RUN).resolve("checkpoints/step-00000010"), folder.resolve("gone"));
         copyAll();
         assertThat(files(ours).keySet()).containsExactly("checkpoints/step-00000020/manifest.json");
 
@@ -149,19 +149,19 @@ class FolderCopyTest {
         assertThat(files(ours).get("checkpoints/step-00000020/manifest.json")).hasSize(51);
 
         // the source has no checkpoint left, so the copy must be kept for a resume
-        Files.move(theirs.resolve(RUN).resolve("checkpoints/step-00000020"), folder.resolve("gone-too"));
+        Files.move(remoteDir.resolve(RUN).resolve("checkpoints/step-00000020"), folder.resolve("gone-too"));
         copyAll();
         assertThat(files(ours)).hasSize(1);
     }
 
     @Test
-    void shouldHaveTheLedgerOfACheckpointBeforeIt() throws IOException {
+    void shouldCopyTheLedgerBeforeACheckpoint() throws IOException {
         write("ledger.jsonl", bytes(50, 1));
         write("checkpoints/step-00000010/manifest.json", bytes(50, 2));
 
-        copy.rest(RUN);
+        copy.copySubfolders(RUN);
 
-        assertThat(files(ours)).isEqualTo(files(theirs)).hasSize(2);
+        assertThat(files(ours)).isEqualTo(files(remoteDir)).hasSize(2);
     }
 
     @Test
@@ -176,13 +176,13 @@ class FolderCopyTest {
         Files.write(ledger, bytes(50, 4), StandardOpenOption.APPEND);
         Files.move(wrong, wrong.resolveSibling("step-00000020.doubtful"));
         write("checkpoints/step-00000090/manifest.json", bytes(50, 5));
-        Map<String, String> newest = files(theirs);
+        Map<String, String> newest = files(remoteDir);
 
-        FolderCopy back = new FolderCopy(theirs, new JobsFolder(ours, book, nowNs::get));
-        assertThatThrownBy(() -> back.rest(RUN)).hasMessageContaining("has later steps");
-        assertThat(back.catchUp(RUN)).isFalse();
+        FolderCopy reverseCopy = new FolderCopy(remoteDir, new JobsFolder(ours, tracker, nowNs::get));
+        assertThatThrownBy(() -> reverseCopy.copySubfolders(RUN)).hasMessageContaining("has later steps");
+        assertThat(reverseCopy.catchUp(RUN)).isFalse();
         assertThat(copy.catchUp(RUN)).isTrue();
-        assertThat(files(ours)).isEqualTo(newest).isEqualTo(files(theirs));
+        assertThat(files(ours)).isEqualTo(newest).isEqualTo(files(remoteDir));
     }
 
     @Test
@@ -192,26 +192,26 @@ class FolderCopyTest {
         write("ledger.jsonl", bytes(50, 2));
 
         copyAll();
-        assertThat(files(ours)).isEqualTo(files(theirs));
+        assertThat(files(ours)).isEqualTo(files(remoteDir));
     }
 
     @Test
-    void shouldNotTouchAFolderInWhichSomebodyWorks() throws IOException {
+    void shouldNotModifyALockedFolder() throws IOException {
         write("ledger.jsonl", bytes(50, 1));
         Files.createDirectories(ours.resolve(RUN));
         try (FolderLock lock = FolderLock.borrow(ours.resolve(RUN))) {
-            assertThatThrownBy(() -> copy.records(RUN)).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> copy.copyRecords(RUN)).isInstanceOf(IOException.class);
             assertThat(files(ours)).isEmpty();
         }
     }
 
     @Test
-    void shouldListRunsWithTheirStagesAndLeaveCleaningsOut() throws IOException {
+    void shouldListRunsAndStagesButNotPrepareJobs() throws IOException {
         for (String run : new String[] {"pretrain-0001", "prepare-0002", "pipeline-0003/1-sft", "pipeline-0003"}) {
-            Files.createDirectories(theirs.resolve(run));
-            Files.createFile(theirs.resolve(run).resolve(FolderLock.FILE));
+            Files.createDirectories(remoteDir.resolve(run));
+            Files.createFile(remoteDir.resolve(run).resolve(FolderLock.FILE));
         }
-        Files.createFile(theirs.resolve("pipeline-0003/1-sft/ledger.jsonl"));
+        Files.createFile(remoteDir.resolve("pipeline-0003/1-sft/ledger.jsonl"));
 
         assertThat(source.runs("")).containsExactly("pipeline-0003", "pipeline-0003/1-sft", "pretrain-0001");
         assertThat(source.runs("pipeline-0003/1-sft")).containsExactly("pretrain-0001");
@@ -219,7 +219,7 @@ class FolderCopyTest {
                 .as("a run of its own")
                 .isEmpty();
         assertThat(source.active()).isEmpty();
-        try (FolderLock lock = FolderLock.borrow(theirs.resolve(RUN))) {
+        try (FolderLock lock = FolderLock.borrow(remoteDir.resolve(RUN))) {
             assertThat(source.active()).containsExactly(new Change(RUN, 0));
         }
         assertThat(source.active()).as("its last lines are to be copied").hasSize(1);
@@ -228,27 +228,27 @@ class FolderCopyTest {
     }
 
     @Test
-    void shouldWaitForThoseThatKeepUpAndForNobodyElse() {
-        Copies run = book.of(theirs.resolve(RUN));
+    void shouldWaitOnlyForInSyncStandbys() {
+        Copies run = tracker.of(remoteDir.resolve(RUN));
         long first = run.changed();
         assertThat(run.have(first, true)).as("nobody copies").isTrue();
 
-        book.copied(new Copied("node-2", RUN, first, false));
+        tracker.copied(new Copied("node-2", RUN, first, false));
         long second = run.changed();
         assertThat(run.have(first, true)).isTrue();
         assertThat(run.have(second, false)).isFalse();
-        book.copied(new Copied("node-2", RUN, second, false));
-        book.copied(new Copied("node-2", RUN, first, true));
+        tracker.copied(new Copied("node-2", RUN, second, false));
+        tracker.copied(new Copied("node-2", RUN, first, true));
         assertThat(run.have(second, false)).isTrue();
         assertThat(run.have(second, true))
                 .as("its checkpoints are on their way")
                 .isFalse();
 
-        book.copied(new Copied("node-2", RUN, -1, true));
+        tracker.copied(new Copied("node-2", RUN, -1, true));
         assertThat(run.have(second, true)).as("it cannot take them").isTrue();
-        book.copied(new Copied("node-2", RUN, first, false));
-        nowNs.addAndGet(StandbyBook.SILENT_NS + 1);
+        tracker.copied(new Copied("node-2", RUN, first, false));
+        nowNs.addAndGet(StandbyBook.ACK_TIMEOUT_NS + 1);
         assertThat(run.have(second, false)).as("it is silent").isTrue();
-        assertThat(book.of(folder.resolve("elsewhere")).have(9, true)).isTrue();
+        assertThat(tracker.of(folder.resolve("elsewhere")).have(9, true)).isTrue();
     }
 }

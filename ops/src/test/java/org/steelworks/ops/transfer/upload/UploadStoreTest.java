@@ -96,11 +96,11 @@ class UploadStoreTest {
         UploadId id = store.declare(ADA, abc("a"), 3).upload();
         store.receive(id, ABC, 3, 0, new FilterInputStream(bytes("abc")) {
             @Override
-            public int read(byte[] into, int offset, int most) throws IOException {
+            public int read(byte[] into, int offset, int length) throws IOException {
                 assertThat(store.declare(ADA, abc("a"), 3).busy()).isTrue();
                 assertRefused(() -> store.receive(id, ABC, 3, 0, bytes("abc")), Reason.CONFLICT, "under way");
                 assertRefused(() -> store.remove(id), Reason.CONFLICT, "being received");
-                return super.read(into, offset, most);
+                return super.read(into, offset, length);
             }
         });
         assertThat(store.declare(ADA, abc("a"), 3).path().resolve("a")).hasContent("abc");

@@ -99,7 +99,7 @@ final class AnswerRule {
             ChatMessage message = request.messages().get(index);
             MarkedText rest = block.contains(CLOSE) ? afterClosedBlock(message) : afterOpening(withReasoning(message));
             int end = end(rest);
-            return new Answer(prompt, rest.cut(0, end), rest.from(end));
+            return new Answer(prompt, rest.substring(0, end), rest.from(end));
         }
 
         private MarkedText render(List<ChatMessage> messages, boolean isPrompt) {
@@ -167,8 +167,8 @@ final class AnswerRule {
             int start = startOfText(turn);
             MarkedText answer = withoutLeading(EMPTY_BLOCK, turn.from(start));
             return MarkedText.joined(List.of(
-                    turn.cut(0, start),
-                    content.cut(0, end),
+                    turn.substring(0, start),
+                    content.substring(0, end),
                     MarkedText.of(message.content().substring(end, skipBlanks(content, end))),
                     answer.from(skipBlanks(answer, 0))));
         }
@@ -182,9 +182,9 @@ final class AnswerRule {
                 return 0;
             }
             MarkedText plain = turn(new ChatMessage("assistant", "."));
-            String lead =
+            String prefix =
                     plain.toString().substring(0, Math.max(0, plain.marks().indexOf(MessagePart.CONTENT.mark(index))));
-            return turn.toString().startsWith(lead) && !lead.contains(CLOSE) ? lead.length() : 0;
+            return turn.toString().startsWith(prefix) && !prefix.contains(CLOSE) ? prefix.length() : 0;
         }
 
         private boolean has(MarkedText turn, MessagePart part) {
@@ -200,7 +200,7 @@ final class AnswerRule {
                     turn.toString().startsWith(block) ? turn.from(block.length()) : withoutLeading(OPENING, turn);
             int close = rest.toString().indexOf(CLOSE);
             if (close >= 0) {
-                return rest.cut(0, close).plus(MarkedText.of(CLOSE)).plus(rest.from(close + CLOSE.length()));
+                return rest.substring(0, close).plus(MarkedText.of(CLOSE)).plus(rest.from(close + CLOSE.length()));
             }
             return rest.length() < turn.length()
                     ? rest
@@ -210,14 +210,14 @@ final class AnswerRule {
 
         /** The position after the end token. Some templates end a call with another token than an ordinary answer. */
         private int end(MarkedText rest) {
-            int said = endOf(rest, index);
+            int answerEnd = endOf(rest, index);
             if (!has(rest, MessagePart.CONTENT) && !has(rest, MessagePart.CALLS) && !isOnlyReasoning()) {
                 throw unlearnable("the template omits the answer", rest);
             }
             List<MatchResult> tokens = renderer.tokens().ofTemplate(rest, 0, rest.length());
             for (MatchResult token : tokens) {
                 if (token.group().equals(renderer.endToken())) {
-                    if (token.start() < said) {
+                    if (token.start() < answerEnd) {
                         throw unlearnable("generation would stop at " + token.group() + " inside the answer", rest);
                     }
                     return token.end();

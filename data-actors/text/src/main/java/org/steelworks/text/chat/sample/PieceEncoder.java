@@ -14,7 +14,7 @@ import org.steelworks.text.chat.template.value.MarkedText;
  */
 public final class PieceEncoder {
     /** The initial number of characters to search backward for a special token. Most role headers are shorter. */
-    private static final int NEAR = 64;
+    private static final int INITIAL_LOOKBACK = 64;
 
     private final Function<MarkedText, int[]> encoder;
     private final SpelledTokens tokens;
@@ -22,7 +22,7 @@ public final class PieceEncoder {
     /**
      * A prefix that absorbs the space that SentencePiece tokenizers prepend. It is a line feed, or empty if not needed.
      */
-    private final MarkedText shield;
+    private final MarkedText dummyPrefix;
 
     /** @param isJoined false if the whole text has a token that crosses the start of the piece, and thus other ids */
     public record Piece(int[] ids, boolean isJoined) {}
@@ -32,7 +32,7 @@ public final class PieceEncoder {
         this.tokens = tokens;
         MarkedText letter = MarkedText.of("a");
         MarkedText line = MarkedText.of("\n");
-        this.shield = after(line, letter)
+        this.dummyPrefix = encodeAfter(line, letter)
                         .filter(ids -> !Arrays.equals(ids, encoder.apply(letter)))
                         .isPresent()
                 ? line
@@ -44,33 +44,33 @@ public final class PieceEncoder {
         if (from == to) {
             return new Piece(new int[0], true);
         }
-        MarkedText piece = text.cut(from, to);
-        return after(text.cut(lastToken(text, from), from), piece)
+        MarkedText piece = text.substring(from, to);
+        return encodeAfter(text.substring(lastToken(text, from), from), piece)
                 .map(ids -> new Piece(ids, true))
-                .orElseGet(() -> new Piece(after(shield, piece).orElseGet(() -> encoder.apply(piece)), false));
+                .orElseGet(() -> new Piece(encodeAfter(dummyPrefix, piece).orElseGet(() -> encoder.apply(piece)), false));
     }
 
     private int lastToken(MarkedText text, int before) {
-        for (long reach = NEAR; ; reach *= 8) {
-            List<MatchResult> found = tokens.ofTemplate(text, (int) Math.max(0, before - reach), before);
+        for (long lookback = INITIAL_LOOKBACK; ; lookback *= 8) {
+            List<MatchResult> found = tokens.ofTemplate(text, (int) Math.max(0, before - lookback), before);
             if (!found.isEmpty()) {
                 return found.get(found.size() - 1).start();
             }
-            if (reach >= before) {
+            if (lookback >= before) {
                 return 0;
             }
         }
     }
 
-    private Optional<int[]> after(MarkedText before, MarkedText piece) {
+    private Optional<int[]> encodeAfter(MarkedText before, MarkedText piece) {
         if (before.length() == 0) {
             return Optional.of(encoder.apply(piece));
         }
-        int[] known = encoder.apply(before);
+        int[] prefixIds = encoder.apply(before);
         int[] all = encoder.apply(before.plus(piece));
-        int shared = Arrays.mismatch(known, all);
-        return shared < 0 || shared == known.length
-                ? Optional.of(Arrays.copyOfRange(all, known.length, all.length))
+        int shared = Arrays.mismatch(prefixIds, all);
+        return shared < 0 || shared == prefixIds.length
+                ? Optional.of(Arrays.copyOfRange(all, prefixIds.length, all.length))
                 : Optional.empty();
     }
 }

@@ -25,8 +25,8 @@ public final class UnlearnableAnswer extends RuntimeException {
         return TextNode.valueOf(
                         text.size() <= 2 * EXCERPT
                                 ? all
-                                : all.substring(0, text.place(EXCERPT)) + "…"
-                                        + all.substring(text.place(text.size() - EXCERPT)))
+                                : all.substring(0, text.offsetOf(EXCERPT)) + "…"
+                                        + all.substring(text.offsetOf(text.size() - EXCERPT)))
                 .toString();
     }
 }

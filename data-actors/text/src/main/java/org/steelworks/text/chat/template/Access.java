@@ -41,36 +41,36 @@ final class Access {
     private static Object element(Run run, Object value, Object key) {
         run.spend(1);
         if (value instanceof Undefined missing) {
-            throw run.failure(missing.why());
+            throw run.failure(missing.reason());
         }
-        if (value instanceof LoopPlace place) {
-            return place.field(String.valueOf(key));
+        if (value instanceof LoopPlace loop) {
+            return loop.field(String.valueOf(key));
         }
         if (value instanceof Namespace namespace) {
             return element(run, namespace.fields(), key);
         }
         if (value instanceof Map<?, ?> map) {
-            Object hashed = key(run, key);
-            return map.containsKey(hashed) ? map.get(hashed) : missing(value, key);
+            Object mapKey = key(run, key);
+            return map.containsKey(mapKey) ? map.get(mapKey) : missing(value, key);
         }
         if (key instanceof Long || key instanceof Boolean) {
             if (value instanceof List<?> list) {
-                long at = place(key, list.size());
+                long at = resolveIndex(key, list.size());
                 return at >= 0 ? list.get((int) at) : missing(value, key);
             }
             if (value instanceof MarkedText text) {
                 run.spend(text.length());
-                long at = place(key, text.size());
-                return at >= 0 ? text.cut(text.place((int) at), text.place((int) at + 1)) : missing(value, key);
+                long at = resolveIndex(key, text.size());
+                return at >= 0 ? text.substring(text.offsetOf((int) at), text.offsetOf((int) at + 1)) : missing(value, key);
             }
         }
         return missing(value, key);
     }
 
-    private static long place(Object key, int size) {
-        long at = Arithmetic.whole(key);
-        long place = at < 0 ? at + size : at;
-        return place < size ? place : -1;
+    private static long resolveIndex(Object key, int size) {
+        long at = Arithmetic.toLong(key);
+        long index = at < 0 ? at + size : at;
+        return index < size ? index : -1;
     }
 
     private static Undefined missing(Object value, Object key) {

@@ -9,56 +9,56 @@ import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.Values;
 
 /** Parses the argument list of a call. */
-record ArgumentParser(Cursor at, ExpressionParser expressions) {
+record ArgumentParser(Cursor cursor, ExpressionParser expressions) {
     /** Parsed arguments, which are evaluated at call time. */
     interface Given {
-        Given NOTHING = scope -> Arguments.NONE;
+        Given EMPTY = scope -> Arguments.NONE;
 
-        Arguments in(Scope scope);
+        Arguments evaluate(Scope scope);
     }
 
     /** One positional or keyword argument, or a {@code *args} or {@code **kwargs} expansion. */
     private interface Gift {
-        void add(Scope scope, List<Object> placed, Map<String, Object> named);
+        void add(Scope scope, List<Object> positional, Map<String, Object> named);
     }
 
     /** Parses a parenthesized argument list. */
     Given read() {
-        at.mustSign("(");
-        List<Gift> gifts = new ArrayList<>();
-        while (!at.takesSign(")")) {
-            gifts.add(gift());
-            if (!at.isSign(")")) {
-                at.mustSign(",");
+        cursor.expectSymbol("(");
+        List<Gift> parsed = new ArrayList<>();
+        while (!cursor.acceptSymbol(")")) {
+            parsed.add(argument());
+            if (!cursor.isSymbol(")")) {
+                cursor.expectSymbol(",");
             }
         }
-        if (gifts.isEmpty()) {
-            return Given.NOTHING;
+        if (parsed.isEmpty()) {
+            return Given.EMPTY;
         }
         return scope -> {
-            Arguments given = new Arguments(new ArrayList<>(), new LinkedHashMap<>());
-            gifts.forEach(gift -> gift.add(scope, given.placed(), given.named()));
-            return given;
+            Arguments arguments = new Arguments(new ArrayList<>(), new LinkedHashMap<>());
+            parsed.forEach(argument -> argument.add(scope, arguments.positional(), arguments.named()));
+            return arguments;
         };
     }
 
-    private Gift gift() {
-        if (at.takesSign("*")) {
-            Expression list = expressions.one();
-            return (scope, placed, named) -> placed.addAll(Values.list(scope.run(), list.in(scope)));
+    private Gift argument() {
+        if (cursor.acceptSymbol("*")) {
+            Expression list = expressions.expression();
+            return (scope, positional, named) -> positional.addAll(Values.list(scope.run(), list.evaluate(scope)));
         }
-        if (at.takesSign("**")) {
-            Expression map = expressions.one();
-            return (scope, placed, named) -> Functions.fields(scope.run(), map.in(scope))
+        if (cursor.acceptSymbol("**")) {
+            Expression map = expressions.expression();
+            return (scope, positional, named) -> Functions.fields(scope.run(), map.evaluate(scope))
                     .forEach((name, value) -> named.put(name.toString(), value));
         }
-        if (at.token().kind() == Kind.NAME && at.following().is(Kind.SIGN, "=")) {
-            String name = at.name();
-            at.mustSign("=");
-            Expression value = expressions.one();
-            return (scope, placed, named) -> named.put(name, value.in(scope));
+        if (cursor.token().kind() == Kind.NAME && cursor.peekNext().is(Kind.SIGN, "=")) {
+            String name = cursor.name();
+            cursor.expectSymbol("=");
+            Expression value = expressions.expression();
+            return (scope, positional, named) -> named.put(name, value.evaluate(scope));
         }
-        Expression value = expressions.one();
-        return (scope, placed, named) -> placed.add(value.in(scope));
+        Expression value = expressions.expression();
+        return (scope, positional, named) -> positional.add(value.evaluate(scope));
     }
 }

@@ -18,30 +18,30 @@ interface Check {
     /** Returns the test with this name, or null. */
     static Check named(String name) {
         return switch (name) {
-            case "defined" -> (run, value, given) -> !(value instanceof Undefined);
-            case "undefined" -> (run, value, given) -> value instanceof Undefined;
-            case "none" -> (run, value, given) -> value == null;
-            case "true" -> (run, value, given) -> Boolean.TRUE.equals(value);
-            case "false" -> (run, value, given) -> Boolean.FALSE.equals(value);
-            case "boolean" -> (run, value, given) -> value instanceof Boolean;
-            case "integer" -> (run, value, given) -> value instanceof Long;
-            case "float" -> (run, value, given) -> value instanceof Double;
-            case "number" -> (run, value, given) -> value instanceof Number || value instanceof Boolean;
-            case "string" -> (run, value, given) -> value instanceof MarkedText;
-            case "mapping" -> (run, value, given) -> value instanceof Map<?, ?>;
-            case "callable" -> (run, value, given) -> value instanceof Callable;
+            case "defined" -> (run, value, args) -> !(value instanceof Undefined);
+            case "undefined" -> (run, value, args) -> value instanceof Undefined;
+            case "none" -> (run, value, args) -> value == null;
+            case "true" -> (run, value, args) -> Boolean.TRUE.equals(value);
+            case "false" -> (run, value, args) -> Boolean.FALSE.equals(value);
+            case "boolean" -> (run, value, args) -> value instanceof Boolean;
+            case "integer" -> (run, value, args) -> value instanceof Long;
+            case "float" -> (run, value, args) -> value instanceof Double;
+            case "number" -> (run, value, args) -> value instanceof Number || value instanceof Boolean;
+            case "string" -> (run, value, args) -> value instanceof MarkedText;
+            case "mapping" -> (run, value, args) -> value instanceof Map<?, ?>;
+            case "callable" -> (run, value, args) -> value instanceof Callable;
             case "iterable", "sequence" ->
-                (run, value, given) -> value instanceof List<?>
+                (run, value, args) -> value instanceof List<?>
                         || value instanceof Map<?, ?>
                         || value instanceof MarkedText
                         || value instanceof Undefined;
             case "lower", "upper" ->
-                (run, value, given) -> Values.isTrue(
-                        TextMethods.named(Written.text(run, value), "is" + name).call(run, given));
-            case "odd" -> (run, value, given) -> Comparison.equal(run, Arithmetic.of(run, "%", value, 2L), 1L);
-            case "even" -> (run, value, given) -> Comparison.equal(run, Arithmetic.of(run, "%", value, 2L), 0L);
+                (run, value, args) -> Values.isTrue(
+                        TextMethods.named(Written.text(run, value), "is" + name).call(run, args));
+            case "odd" -> (run, value, args) -> Comparison.equal(run, Arithmetic.of(run, "%", value, 2L), 1L);
+            case "even" -> (run, value, args) -> Comparison.equal(run, Arithmetic.of(run, "%", value, 2L), 0L);
             case "divisibleby" ->
-                (run, value, given) -> Comparison.equal(run, Arithmetic.of(run, "%", value, other(run, given)), 0L);
+                (run, value, args) -> Comparison.equal(run, Arithmetic.of(run, "%", value, operand(run, args)), 0L);
             case "==", "eq", "equalto" -> comparison("==");
             case "!=", "ne" -> comparison("!=");
             case "lt", "lessthan" -> comparison("<");
@@ -53,11 +53,11 @@ interface Check {
         };
     }
 
-    private static Check comparison(String sign) {
-        return (run, value, given) -> Comparison.holds(run, sign, value, other(run, given));
+    private static Check comparison(String operator) {
+        return (run, value, args) -> Comparison.evaluate(run, operator, value, operand(run, args));
     }
 
-    private static Object other(Run run, Arguments given) {
-        return given.of(run, "the test", "value")[0];
+    private static Object operand(Run run, Arguments args) {
+        return args.of(run, "the test", "value")[0];
     }
 }

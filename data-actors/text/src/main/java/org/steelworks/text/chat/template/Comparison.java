@@ -15,16 +15,16 @@ import org.steelworks.text.chat.template.value.Written;
 final class Comparison {
     private Comparison() {}
 
-    static boolean holds(Run run, String sign, Object left, Object right) {
-        return switch (sign) {
+    static boolean evaluate(Run run, String operator, Object left, Object right) {
+        return switch (operator) {
             case "==" -> equal(run, left, right, 0);
             case "!=" -> !equal(run, left, right, 0);
-            case "in" -> within(run, left, right);
-            case "not in" -> !within(run, left, right);
-            case "<" -> order(run, left, right) < 0;
-            case "<=" -> order(run, left, right) <= 0;
-            case ">" -> order(run, left, right) > 0;
-            default -> order(run, left, right) >= 0;
+            case "in" -> isIn(run, left, right);
+            case "not in" -> !isIn(run, left, right);
+            case "<" -> compare(run, left, right) < 0;
+            case "<=" -> compare(run, left, right) <= 0;
+            case ">" -> compare(run, left, right) > 0;
+            default -> compare(run, left, right) >= 0;
         };
     }
 
@@ -34,11 +34,11 @@ final class Comparison {
 
     private static boolean equal(Run run, Object left, Object right, int depth) {
         run.spend(1);
-        if (depth > Written.NESTING) {
-            throw run.failure("it compares more than " + Written.NESTING + " lists within one another");
+        if (depth > Written.MAX_NESTING) {
+            throw run.failure("it compares more than " + Written.MAX_NESTING + " lists within one another");
         }
         if (Arithmetic.isNumber(left) && Arithmetic.isNumber(right)) {
-            return order(run, left, right) == 0;
+            return compare(run, left, right) == 0;
         }
         if (left instanceof List<?> a && right instanceof List<?> b) {
             boolean same = a.size() == b.size() && a instanceof Tuple == b instanceof Tuple;
@@ -60,10 +60,10 @@ final class Comparison {
     }
 
     /** Compares two values. The result is negative if the left one is smaller. */
-    static int order(Run run, Object left, Object right) {
+    static int compare(Run run, Object left, Object right) {
         if (Arithmetic.isNumber(left) && Arithmetic.isNumber(right)) {
             return left instanceof Double || right instanceof Double
-                    ? Double.compare(Arithmetic.decimal(left) + 0.0, Arithmetic.decimal(right) + 0.0)
+                    ? Double.compare(Arithmetic.toDouble(left) + 0.0, Arithmetic.toDouble(right) + 0.0)
                     : Arithmetic.integer(left).compareTo(Arithmetic.integer(right));
         }
         if (left instanceof MarkedText a && right instanceof MarkedText b) {
@@ -72,19 +72,19 @@ final class Comparison {
             return Arrays.compare(first, b.toString().codePoints().toArray());
         }
         if (left instanceof Undefined || right instanceof Undefined) {
-            throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).why());
+            throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).reason());
         }
         throw run.failure("it compares " + Values.type(left) + " with " + Values.type(right));
     }
 
-    private static boolean within(Run run, Object part, Object whole) {
-        if (whole instanceof MarkedText text) {
+    private static boolean isIn(Run run, Object item, Object container) {
+        if (container instanceof MarkedText text) {
             run.spend(text.length());
-            return text.toString().contains(Values.text(run, part).toString());
+            return text.toString().contains(Values.text(run, item).toString());
         }
-        if (whole instanceof Map<?, ?> map) {
-            return map.containsKey(Access.key(run, part));
+        if (container instanceof Map<?, ?> map) {
+            return map.containsKey(Access.key(run, item));
         }
-        return Values.list(run, whole).stream().anyMatch(element -> equal(run, element, part, 0));
+        return Values.list(run, container).stream().anyMatch(element -> equal(run, element, item, 0));
     }
 }

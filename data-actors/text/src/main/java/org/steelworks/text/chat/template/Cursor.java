@@ -7,32 +7,32 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
 /** The parser's position in a template's tokens. It also tracks the nesting depth. */
 final class Cursor {
     /** The nesting limit: four times the deepest of 159 known templates, and shallow enough for a thread's stack. */
-    private static final int NESTING = 40;
+    private static final int MAX_NESTING = 40;
 
     private final List<Token> tokens;
-    private int at;
+    private int position;
     private int depth;
-    private int nesting;
+    private int maxDepth;
 
     Cursor(List<Token> tokens) {
         this.tokens = tokens;
     }
 
     Token token() {
-        return tokens.get(at);
+        return tokens.get(position);
     }
 
-    Token following() {
-        return tokens.get(Math.min(at + 1, tokens.size() - 1));
+    Token peekNext() {
+        return tokens.get(Math.min(position + 1, tokens.size() - 1));
     }
 
     Token take() {
         Token token = token();
-        at += token.kind() == Kind.END ? 0 : 1;
+        position += token.kind() == Kind.END ? 0 : 1;
         return token;
     }
 
-    boolean isSign(String text) {
+    boolean isSymbol(String text) {
         return token().is(Kind.SIGN, text);
     }
 
@@ -40,22 +40,22 @@ final class Cursor {
         return token().is(Kind.NAME, text);
     }
 
-    boolean takesSign(String text) {
-        return isSign(text) && take() != null;
+    boolean acceptSymbol(String text) {
+        return isSymbol(text) && take() != null;
     }
 
-    boolean takesName(String text) {
+    boolean acceptName(String text) {
         return isName(text) && take() != null;
     }
 
-    void mustSign(String text) {
-        if (!takesSign(text)) {
+    void expectSymbol(String text) {
+        if (!acceptSymbol(text)) {
             throw unexpected("'" + text + "'");
         }
     }
 
-    void mustName(String text) {
-        if (!takesName(text)) {
+    void expectName(String text) {
+        if (!acceptName(text)) {
             throw unexpected("'" + text + "'");
         }
     }
@@ -76,18 +76,18 @@ final class Cursor {
         }
     }
 
-    void close() {
+    void expectTagEnd() {
         if (take().kind() != Kind.CLOSE) {
-            at--;
+            position--;
             throw unexpected("the end of the tag");
         }
     }
 
     void enter() {
         depth++;
-        nesting = Math.max(nesting, depth);
-        if (depth > NESTING) {
-            throw unknown("more than " + NESTING + " parts within one another");
+        maxDepth = Math.max(maxDepth, depth);
+        if (depth > MAX_NESTING) {
+            throw unknown("more than " + MAX_NESTING + " parts within one another");
         }
     }
 
@@ -95,17 +95,17 @@ final class Cursor {
         depth--;
     }
 
-    int nesting() {
-        return nesting;
+    int maxDepth() {
+        return maxDepth;
     }
 
-    UnknownConstruct unknown(String what) {
-        return new UnknownConstruct(token().line(), what);
+    UnknownConstruct unknown(String description) {
+        return new UnknownConstruct(token().line(), description);
     }
 
-    UnknownConstruct unexpected(String awaited) {
+    UnknownConstruct unexpected(String expected) {
         Token found = token();
-        String what = found.text().isEmpty() ? "the end of a tag" : "'" + found.text() + "'";
-        return unknown(what + " where " + awaited + " is expected");
+        String description = found.text().isEmpty() ? "the end of a tag" : "'" + found.text() + "'";
+        return unknown(description + " where " + expected + " is expected");
     }
 }

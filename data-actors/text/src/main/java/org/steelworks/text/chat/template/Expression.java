@@ -5,5 +5,5 @@ package org.steelworks.text.chat.template;
  * types.
  */
 interface Expression {
-    Object in(Scope scope);
+    Object evaluate(Scope scope);
 }

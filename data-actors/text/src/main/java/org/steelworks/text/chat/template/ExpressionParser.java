@@ -20,91 +20,91 @@ import org.steelworks.text.chat.template.value.Written;
 final class ExpressionParser {
     private static final Set<String> COMPARISONS = Set.of("==", "!=", "<", "<=", ">", ">=", "in");
 
-    private record Operand(String sign, Expression value) {}
+    private record Operand(String operator, Expression value) {}
 
     private interface Operation {
-        Object of(Run run, String sign, Object left, Object right);
+        Object of(Run run, String operator, Object left, Object right);
     }
 
-    private final Cursor at;
-    private final LinkParser links;
+    private final Cursor cursor;
+    private final LinkParser postfix;
 
-    ExpressionParser(Cursor at) {
-        this.at = at;
-        links = new LinkParser(at, this);
+    ExpressionParser(Cursor cursor) {
+        this.cursor = cursor;
+        postfix = new LinkParser(cursor, this);
     }
 
-    LinkParser links() {
-        return links;
+    LinkParser postfix() {
+        return postfix;
     }
 
     /** Parses one expression, or a comma-separated tuple. */
-    Expression several() {
-        Expression first = one();
-        if (!at.isSign(",")) {
+    Expression tupleOrExpression() {
+        Expression first = expression();
+        if (!cursor.isSymbol(",")) {
             return first;
         }
         List<Expression> values = new ArrayList<>(List.of(first));
-        while (at.takesSign(",")) {
-            if (at.token().kind() == Kind.CLOSE || at.isSign(")")) {
+        while (cursor.acceptSymbol(",")) {
+            if (cursor.token().kind() == Kind.CLOSE || cursor.isSymbol(")")) {
                 break;
             }
-            values.add(one());
+            values.add(expression());
         }
         return scope -> new Tuple(ValueParser.all(values, scope));
     }
 
-    Expression one() {
-        at.enter();
+    Expression expression() {
+        cursor.enter();
         Expression value = or();
         int levels = 1;
-        for (boolean first = true; at.takesName("if"); first = false) {
+        for (boolean first = true; cursor.acceptName("if"); first = false) {
             if (!first) {
                 // Each further condition encloses the expression before it.
-                at.enter();
+                cursor.enter();
                 levels++;
             }
             Expression condition = or();
             Expression then = value;
-            Expression otherwise = at.takesName("else")
-                    ? one()
+            Expression otherwise = cursor.acceptName("else")
+                    ? expression()
                     : scope ->
                             new Undefined("the expression has no value, for its condition is false and it has no else");
-            value = scope -> (Values.isTrue(condition.in(scope)) ? then : otherwise).in(scope);
+            value = scope -> (Values.isTrue(condition.evaluate(scope)) ? then : otherwise).evaluate(scope);
         }
         for (int i = 0; i < levels; i++) {
-            at.leave();
+            cursor.leave();
         }
         return value;
     }
 
     /** Parses an expression without a trailing {@code if}, as needed for the iterable of a {@code for} loop. */
     Expression or() {
-        return either("or", true, this::and);
+        return shortCircuit("or", true, this::and);
     }
 
     private Expression and() {
-        return either("and", false, this::not);
+        return shortCircuit("and", false, this::not);
     }
 
     /**
-     * Parses a short-circuiting chain. It evaluates to the first operand whose truth value equals {@code decides}, or
+     * Parses a short-circuiting chain. It evaluates to the first operand whose truth value equals {@code stopValue}, or
      * else to the last.
      */
-    private Expression either(String word, boolean decides, Supplier<Expression> part) {
+    private Expression shortCircuit(String keyword, boolean stopValue, Supplier<Expression> part) {
         Expression first = part.get();
-        if (!at.isName(word)) {
+        if (!cursor.isName(keyword)) {
             return first;
         }
         List<Expression> parts = new ArrayList<>(List.of(first));
-        while (at.takesName(word)) {
+        while (cursor.acceptName(keyword)) {
             parts.add(part.get());
         }
         return scope -> {
             Object value = null;
             for (Expression next : parts) {
-                value = next.in(scope);
-                if (Values.isTrue(value) == decides) {
+                value = next.evaluate(scope);
+                if (Values.isTrue(value) == stopValue) {
                     break;
                 }
             }
@@ -115,37 +115,37 @@ final class ExpressionParser {
     private Expression not() {
         boolean negates = false;
         boolean found = false;
-        while (at.takesName("not")) {
+        while (cursor.acceptName("not")) {
             negates = !negates;
             found = true;
         }
         Expression value = comparison();
         boolean wanted = !negates;
-        return found ? scope -> Values.isTrue(value.in(scope)) == wanted : value;
+        return found ? scope -> Values.isTrue(value.evaluate(scope)) == wanted : value;
     }
 
     private Expression comparison() {
         Expression first = sum();
         List<Operand> others = new ArrayList<>();
         while (true) {
-            boolean negated = at.isName("not") && at.following().is(Kind.NAME, "in");
+            boolean negated = cursor.isName("not") && cursor.peekNext().is(Kind.NAME, "in");
             if (negated) {
-                at.take();
+                cursor.take();
             }
-            if (!COMPARISONS.contains(at.token().text())
-                    || (at.token().kind() != Kind.SIGN && at.token().kind() != Kind.NAME)) {
+            if (!COMPARISONS.contains(cursor.token().text())
+                    || (cursor.token().kind() != Kind.SIGN && cursor.token().kind() != Kind.NAME)) {
                 break;
             }
-            others.add(new Operand((negated ? "not " : "") + at.take().text(), sum()));
+            others.add(new Operand((negated ? "not " : "") + cursor.take().text(), sum()));
         }
         if (others.isEmpty()) {
             return first;
         }
         return scope -> {
-            Object left = first.in(scope);
+            Object left = first.evaluate(scope);
             for (Operand other : others) {
-                Object right = other.value().in(scope);
-                if (!Comparison.holds(scope.run(), other.sign(), left, right)) {
+                Object right = other.value().evaluate(scope);
+                if (!Comparison.evaluate(scope.run(), other.operator(), left, right)) {
                     return false;
                 }
                 left = right;
@@ -155,11 +155,11 @@ final class ExpressionParser {
     }
 
     private Expression sum() {
-        return chain(Set.of("+", "-"), this::joined, Arithmetic::of);
+        return chain(Set.of("+", "-"), this::concatenation, Arithmetic::of);
     }
 
-    private Expression joined() {
-        return chain(Set.of("~"), this::product, (run, sign, left, right) -> new TextBuilder(run)
+    private Expression concatenation() {
+        return chain(Set.of("~"), this::product, (run, operator, left, right) -> new TextBuilder(run)
                 .add(Written.text(run, left))
                 .add(Written.text(run, right))
                 .build());
@@ -170,23 +170,23 @@ final class ExpressionParser {
     }
 
     private Expression power() {
-        return chain(Set.of("**"), links::read, Arithmetic::of);
+        return chain(Set.of("**"), postfix::read, Arithmetic::of);
     }
 
-    private Expression chain(Set<String> signs, Supplier<Expression> part, Operation operation) {
+    private Expression chain(Set<String> operators, Supplier<Expression> part, Operation operation) {
         Expression first = part.get();
         List<Operand> others = new ArrayList<>();
-        while (at.token().kind() == Kind.SIGN && signs.contains(at.token().text())) {
-            others.add(new Operand(at.take().text(), part.get()));
+        while (cursor.token().kind() == Kind.SIGN && operators.contains(cursor.token().text())) {
+            others.add(new Operand(cursor.take().text(), part.get()));
         }
         if (others.isEmpty()) {
             return first;
         }
         return scope -> {
-            Object value = first.in(scope);
+            Object value = first.evaluate(scope);
             for (Operand other : others) {
                 value = operation.of(
-                        scope.run(), other.sign(), value, other.value().in(scope));
+                        scope.run(), other.operator(), value, other.value().evaluate(scope));
             }
             return value;
         };

@@ -23,25 +23,25 @@ interface Filter {
     /** Returns the filter with this name, or null. */
     static Filter named(String name) {
         return switch (name) {
-            case "trim" -> (run, value, given) -> TextMethods.strip(run, Written.text(run, value), given, true, true);
-            case "upper" -> (run, value, given) -> Letters.upper(run, Written.text(run, value));
-            case "lower" -> (run, value, given) -> Letters.lower(run, Written.text(run, value));
-            case "capitalize" -> (run, value, given) -> Letters.capitalized(run, Written.text(run, value));
-            case "title" -> (run, value, given) -> title(run, Written.text(run, value));
-            case "string" -> (run, value, given) -> Written.text(run, value);
+            case "trim" -> (run, value, args) -> TextMethods.strip(run, Written.text(run, value), args, true, true);
+            case "upper" -> (run, value, args) -> Letters.upper(run, Written.text(run, value));
+            case "lower" -> (run, value, args) -> Letters.lower(run, Written.text(run, value));
+            case "capitalize" -> (run, value, args) -> Letters.capitalized(run, Written.text(run, value));
+            case "title" -> (run, value, args) -> title(run, Written.text(run, value));
+            case "string" -> (run, value, args) -> Written.text(run, value);
             // Output is never HTML-escaped here, so "safe" only converts to a string.
-            case "safe" -> (run, value, given) -> Written.text(run, value);
+            case "safe" -> (run, value, args) -> Written.text(run, value);
             case "tojson" -> Json::of;
-            case "length", "count" -> (run, value, given) -> length(run, value);
-            case "list" -> (run, value, given) -> new ArrayList<Object>(Values.list(run, value));
-            case "first" -> (run, value, given) -> end(run, value, true);
-            case "last" -> (run, value, given) -> end(run, value, false);
+            case "length", "count" -> (run, value, args) -> length(run, value);
+            case "list" -> (run, value, args) -> new ArrayList<Object>(Values.list(run, value));
+            case "first" -> (run, value, args) -> firstOrLast(run, value, true);
+            case "last" -> (run, value, args) -> firstOrLast(run, value, false);
             case "reverse" -> Filter::reverse;
             case "sort" -> Filter::sort;
-            case "unique" -> (run, value, given) -> Selection.unique(run, Values.list(run, value));
+            case "unique" -> (run, value, args) -> Selection.unique(run, Values.list(run, value));
             case "join" -> Filter::join;
             case "items" ->
-                (run, value, given) -> {
+                (run, value, args) -> {
                     if (value instanceof Undefined) {
                         return List.of();
                     }
@@ -51,31 +51,31 @@ interface Filter {
                     throw run.failure("it asks for the items of " + Values.type(value));
                 };
             case "dictsort" ->
-                (run, value, given) -> {
-                    given.of(run, "dictsort");
-                    return sort(run, named("items").of(run, value, given), given);
+                (run, value, args) -> {
+                    args.of(run, "dictsort");
+                    return sort(run, named("items").of(run, value, args), args);
                 };
             case "replace" ->
-                (run, value, given) -> TextMethods.replace(
-                        run, Written.text(run, value), given.of(run, "replace", "old", "new", "count"));
+                (run, value, args) -> TextMethods.replace(
+                        run, Written.text(run, value), args.of(run, "replace", "old", "new", "count"));
             case "default", "d" ->
-                (run, value, given) -> {
-                    Object[] values = given.of(run, "default", "default_value", "boolean");
+                (run, value, args) -> {
+                    Object[] values = args.of(run, "default", "default_value", "boolean");
                     boolean isMissing =
                             value instanceof Undefined || (Values.isTrue(values[1]) && !Values.isTrue(value));
                     return !isMissing ? value : values[0] == Undefined.ARGUMENT ? MarkedText.of("") : values[0];
                 };
-            case "int" -> Numbers::whole;
-            case "float" -> Numbers::decimal;
+            case "int" -> Numbers::toInt;
+            case "float" -> Numbers::toFloat;
             case "abs" ->
-                (run, value, given) ->
-                        Comparison.order(run, value, 0L) < 0 ? Arithmetic.of(run, "-", 0L, value) : value;
+                (run, value, args) ->
+                        Comparison.compare(run, value, 0L) < 0 ? Arithmetic.of(run, "-", 0L, value) : value;
             case "indent" -> Filter::indent;
             case "map" -> Selection::map;
-            case "select" -> (run, value, given) -> Selection.select(run, value, given, false, true);
-            case "reject" -> (run, value, given) -> Selection.select(run, value, given, false, false);
-            case "selectattr" -> (run, value, given) -> Selection.select(run, value, given, true, true);
-            case "rejectattr" -> (run, value, given) -> Selection.select(run, value, given, true, false);
+            case "select" -> (run, value, args) -> Selection.select(run, value, args, false, true);
+            case "reject" -> (run, value, args) -> Selection.select(run, value, args, false, false);
+            case "selectattr" -> (run, value, args) -> Selection.select(run, value, args, true, true);
+            case "rejectattr" -> (run, value, args) -> Selection.select(run, value, args, true, false);
             default -> null;
         };
     }
@@ -88,30 +88,30 @@ interface Filter {
         return Values.list(run, value).size();
     }
 
-    private static Object end(Run run, Object value, boolean isFirst) {
+    private static Object firstOrLast(Run run, Object value, boolean isFirst) {
         List<?> list = Values.list(run, value);
         return list.isEmpty()
                 ? new Undefined("it takes an element of an empty list")
                 : list.get(isFirst ? 0 : list.size() - 1);
     }
 
-    private static Object reverse(Run run, Object value, Arguments given) {
-        given.of(run, "reverse");
+    private static Object reverse(Run run, Object value, Arguments args) {
+        args.of(run, "reverse");
         return Slice.of(run, value instanceof MarkedText ? value : Values.list(run, value), null, null, -1L);
     }
 
-    private static Object sort(Run run, Object value, Arguments given) {
-        Object[] values = given.of(run, "sort", "reverse", "case_sensitive", "attribute");
+    private static Object sort(Run run, Object value, Arguments args) {
+        Object[] values = args.of(run, "sort", "reverse", "case_sensitive", "attribute");
         List<Object> sorted = new ArrayList<>(Values.list(run, value));
-        boolean isExact = Values.isTrue(values[1]);
-        Comparator<Object> order = (a, b) -> Comparison.order(
-                run, Selection.key(run, a, values[2], isExact), Selection.key(run, b, values[2], isExact));
+        boolean caseSensitive = Values.isTrue(values[1]);
+        Comparator<Object> order = (a, b) -> Comparison.compare(
+                run, Selection.key(run, a, values[2], caseSensitive), Selection.key(run, b, values[2], caseSensitive));
         sorted.sort(Values.isTrue(values[0]) ? Collections.reverseOrder(order) : order);
         return sorted;
     }
 
-    private static Object join(Run run, Object value, Arguments given) {
-        Object[] values = given.of(run, "join", "d", "attribute");
+    private static Object join(Run run, Object value, Arguments args) {
+        Object[] values = args.of(run, "join", "d", "attribute");
         List<Object> texts = new ArrayList<>();
         for (Object element : Values.list(run, value)) {
             texts.add(Written.text(run, Selection.attribute(run, element, values[1])));
@@ -122,25 +122,25 @@ interface Filter {
     private static MarkedText title(Run run, MarkedText text) {
         TextBuilder out = new TextBuilder(run);
         int from = 0;
-        Matcher border = Pattern.compile("[-\\s({\\[<]+", Pattern.UNICODE_CHARACTER_CLASS)
+        Matcher boundary = Pattern.compile("[-\\s({\\[<]+", Pattern.UNICODE_CHARACTER_CLASS)
                 .matcher(text.toString());
         while (from < text.length()) {
-            int to = border.find(from) ? border.end() : text.length();
-            out.add(Letters.capitalized(run, text.cut(from, to)));
+            int to = boundary.find(from) ? boundary.end() : text.length();
+            out.add(Letters.capitalized(run, text.substring(from, to)));
             from = to;
         }
         return out.build();
     }
 
-    private static MarkedText indent(Run run, Object value, Arguments given) {
-        Object[] values = given.of(run, "indent", "width", "first", "blank");
+    private static MarkedText indent(Run run, Object value, Arguments args) {
+        Object[] values = args.of(run, "indent", "width", "first", "blank");
         MarkedText space = values[0] instanceof MarkedText text
                 ? text
                 : MarkedText.of(" "
                         .repeat(
                                 values[0] == Undefined.ARGUMENT
                                         ? 4
-                                        : Math.max(0, Math.min(1000, Values.count(run, values[0])))));
+                                        : Math.max(0, Math.min(1000, Values.toInt(run, values[0])))));
         TextBuilder out = new TextBuilder(run);
         List<MarkedText> lines = Cut.lines(
                 new TextBuilder(run).add(Written.text(run, value)).add("\n").build(), false);

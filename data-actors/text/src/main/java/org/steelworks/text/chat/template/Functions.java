@@ -21,42 +21,42 @@ final class Functions {
 
     private static final Map<String, Callable> ALL = Map.of(
             "raise_exception",
-            (run, given) -> {
+            (run, args) -> {
                 throw new RefusedConversation("the model's chat template refuses this conversation: "
-                        + Written.text(run, given.of(run, "raise_exception", "message")[0]));
+                        + Written.text(run, args.of(run, "raise_exception", "message")[0]));
             },
             TIME,
-            (run, given) -> TimeText.of(
-                    run, Values.text(run, given.of(run, TIME, "format")[0]).toString()),
+            (run, args) -> TimeText.of(
+                    run, Values.text(run, args.of(run, TIME, "format")[0]).toString()),
             "namespace",
-            (run, given) -> new Namespace(fields(run, given)),
+            (run, args) -> new Namespace(fields(run, args)),
             "dict",
             Functions::fields,
             "range",
             Functions::range,
             "cycler",
-            unknown("cycler"),
+            unsupported("cycler"),
             "joiner",
-            unknown("joiner"),
+            unsupported("joiner"),
             "lipsum",
-            unknown("lipsum"));
+            unsupported("lipsum"));
 
     private Functions() {}
 
-    private static Callable unknown(String name) {
-        return (run, given) -> {
-            throw run.unknown("the function " + name + "()");
+    private static Callable unsupported(String name) {
+        return (run, args) -> {
+            throw run.unsupported("the function " + name + "()");
         };
     }
 
-    static void give(Scope scope) {
+    static void defineIn(Scope scope) {
         ALL.forEach(scope::set);
     }
 
-    private static Map<Object, Object> fields(Run run, Arguments given) {
+    private static Map<Object, Object> fields(Run run, Arguments args) {
         Map<Object, Object> fields = new LinkedHashMap<>();
-        given.placed().forEach(map -> fields.putAll(fields(run, map)));
-        given.named().forEach((name, value) -> fields.put(MarkedText.of(name), value));
+        args.positional().forEach(map -> fields.putAll(fields(run, map)));
+        args.named().forEach((name, value) -> fields.put(MarkedText.of(name), value));
         return fields;
     }
 
@@ -65,15 +65,15 @@ final class Functions {
             run.spend(map.size());
             return map;
         }
-        throw run.unknown("a map that is made of " + Values.type(value));
+        throw run.unsupported("a map that is made of " + Values.type(value));
     }
 
-    private static List<Object> range(Run run, Arguments given) {
-        Object[] values = given.of(run, "range", "start", "stop", "step");
-        boolean isShort = values[1] == Undefined.ARGUMENT;
-        long start = isShort ? 0 : Values.count(run, values[0]);
-        long stop = Values.count(run, values[isShort ? 0 : 1]);
-        long step = values[2] == Undefined.ARGUMENT ? 1 : Values.count(run, values[2]);
+    private static List<Object> range(Run run, Arguments args) {
+        Object[] values = args.of(run, "range", "start", "stop", "step");
+        boolean onlyStop = values[1] == Undefined.ARGUMENT;
+        long start = onlyStop ? 0 : Values.toInt(run, values[0]);
+        long stop = Values.toInt(run, values[onlyStop ? 0 : 1]);
+        long step = values[2] == Undefined.ARGUMENT ? 1 : Values.toInt(run, values[2]);
         if (step == 0) {
             throw run.failure("it counts in steps of 0");
         }

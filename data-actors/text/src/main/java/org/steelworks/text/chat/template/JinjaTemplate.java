@@ -12,14 +12,14 @@ import org.steelworks.text.chat.template.value.Values;
  * renders the same text. Rendering always ends within a bounded number of steps. Immutable and thread-safe.
  */
 public final class JinjaTemplate {
-    private final Statement whole;
+    private final Statement root;
     private final int nesting;
-    private final boolean asksForTime;
+    private final boolean usesTime;
 
-    private JinjaTemplate(Statement whole, int nesting, boolean asksForTime) {
-        this.whole = whole;
+    private JinjaTemplate(Statement root, int nesting, boolean usesTime) {
+        this.root = root;
         this.nesting = nesting;
-        this.asksForTime = asksForTime;
+        this.usesTime = usesTime;
     }
 
     /**
@@ -29,15 +29,15 @@ public final class JinjaTemplate {
      *     or test
      */
     public static JinjaTemplate of(String template) {
-        Cursor at = new Cursor(Lexer.cut(template));
-        ExpressionParser expressions = new ExpressionParser(at);
-        Statement whole = new StatementParser(at, expressions).whole();
-        return new JinjaTemplate(whole, at.nesting(), expressions.links().asksForTime());
+        Cursor cursor = new Cursor(Lexer.tokenize(template));
+        ExpressionParser expressions = new ExpressionParser(cursor);
+        Statement root = new StatementParser(cursor, expressions).parseTemplate();
+        return new JinjaTemplate(root, cursor.maxDepth(), expressions.postfix().usesTime());
     }
 
     /** Whether the output may depend on the current time. */
-    public boolean asksForTime() {
-        return asksForTime;
+    public boolean usesTime() {
+        return usesTime;
     }
 
     /**
@@ -51,13 +51,13 @@ public final class JinjaTemplate {
      *     method
      */
     public MarkedText render(Map<String, ?> values, LocalDateTime now) {
-        Object given = Values.of(values);
-        Run run = new Run(now, nesting, Values.characters(given));
+        Object converted = Values.of(values);
+        Run run = new Run(now, nesting, Values.characters(converted));
         Scope scope = new Scope(run, null);
-        Functions.give(scope);
+        Functions.defineIn(scope);
         values.forEach((name, value) -> scope.set(name, Values.of(value)));
         TextBuilder out = new TextBuilder(run);
-        whole.write(scope.within(), out);
+        root.write(scope.child(), out);
         return out.build();
     }
 }

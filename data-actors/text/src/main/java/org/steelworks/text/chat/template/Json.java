@@ -18,39 +18,39 @@ import org.steelworks.text.chat.template.value.Written;
 final class Json {
     private final Run run;
     private final TextBuilder out;
-    private final boolean isAscii;
-    private final boolean isSorted;
+    private final boolean ensureAscii;
+    private final boolean sortKeys;
     private final String indent;
     private final MarkedText comma;
     private final MarkedText colon;
 
-    private Json(Run run, Object isAscii, Object indent, Object separators, Object isSorted) {
+    private Json(Run run, Object ensureAscii, Object indent, Object separators, Object sortKeys) {
         this.run = run;
         this.out = new TextBuilder(run);
-        this.isAscii = Values.isTrue(isAscii);
-        this.isSorted = Values.isTrue(isSorted);
+        this.ensureAscii = Values.isTrue(ensureAscii);
+        this.sortKeys = Values.isTrue(sortKeys);
         boolean isOneLine = indent == null || indent instanceof Undefined;
         this.indent = isOneLine
                 ? null
                 : indent instanceof MarkedText text
                         ? text.toString()
-                        : " ".repeat(Math.max(0, Math.min(Written.NESTING, Values.count(run, indent))));
-        boolean areGiven = separators instanceof List<?> list && list.size() == 2;
-        this.comma = areGiven ? Values.text(run, ((List<?>) separators).get(0)) : MarkedText.of(isOneLine ? ", " : ",");
-        this.colon = areGiven ? Values.text(run, ((List<?>) separators).get(1)) : MarkedText.of(": ");
+                        : " ".repeat(Math.max(0, Math.min(Written.MAX_NESTING, Values.toInt(run, indent))));
+        boolean hasSeparators = separators instanceof List<?> list && list.size() == 2;
+        this.comma = hasSeparators ? Values.text(run, ((List<?>) separators).get(0)) : MarkedText.of(isOneLine ? ", " : ",");
+        this.colon = hasSeparators ? Values.text(run, ((List<?>) separators).get(1)) : MarkedText.of(": ");
     }
 
     static MarkedText of(Run run, Object value, Arguments arguments) {
-        Object[] given = arguments.of(run, "tojson", "ensure_ascii", "indent", "separators", "sort_keys");
-        Json json = new Json(run, given[0], given[1], given[2], given[3]);
+        Object[] options = arguments.of(run, "tojson", "ensure_ascii", "indent", "separators", "sort_keys");
+        Json json = new Json(run, options[0], options[1], options[2], options[3]);
         json.write(value, 0);
         return json.out.build();
     }
 
     private void write(Object value, int depth) {
         run.spend(1);
-        if (depth > Written.NESTING) {
-            throw run.failure("it writes JSON of more than " + Written.NESTING + " lists within one another");
+        if (depth > Written.MAX_NESTING) {
+            throw run.failure("it writes JSON of more than " + Written.MAX_NESTING + " lists within one another");
         }
         if (value == null) {
             out.add("null");
@@ -64,22 +64,22 @@ final class Json {
             map(map, depth);
         } else if (value instanceof List<?> list) {
             for (int i = 0; i < list.size(); i++) {
-                before(i, "[", depth);
+                beginElement(i, "[", depth);
                 write(list.get(i), depth + 1);
             }
             end(list.isEmpty(), "[", "]", depth);
         } else {
-            throw run.failure(value instanceof Undefined missing ? missing.why() : "it writes a function as JSON");
+            throw run.failure(value instanceof Undefined missing ? missing.reason() : "it writes a function as JSON");
         }
     }
 
     private void map(Map<?, ?> map, int depth) {
         List<Map.Entry<?, ?>> entries = new ArrayList<>(map.entrySet());
-        if (isSorted) {
+        if (sortKeys) {
             entries.sort(Comparator.comparing(entry -> entry.getKey().toString()));
         }
         for (int i = 0; i < entries.size(); i++) {
-            before(i, "{", depth);
+            beginElement(i, "{", depth);
             Object key = entries.get(i).getKey();
             if (key instanceof MarkedText text) {
                 quoted(text);
@@ -94,7 +94,7 @@ final class Json {
         end(map.isEmpty(), "{", "}", depth);
     }
 
-    private void before(int index, String open, int depth) {
+    private void beginElement(int index, String open, int depth) {
         if (index == 0) {
             out.add(open);
         } else {
@@ -137,7 +137,7 @@ final class Json {
             case '\f' -> "\\f";
             case '\b' -> "\\b";
             default ->
-                c < ' ' || (isAscii && c > '~')
+                c < ' ' || (ensureAscii && c > '~')
                         ? String.format(Locale.ROOT, "\\u%04x", (int) c)
                         : Character.toString(c);
         };

@@ -12,31 +12,31 @@ final class Letters {
     private Letters() {}
 
     static MarkedText upper(Run run, MarkedText text) {
-        return whole(run, text, all -> all.toUpperCase(Locale.ROOT));
+        return mapString(run, text, all -> all.toUpperCase(Locale.ROOT));
     }
 
     static MarkedText lower(Run run, MarkedText text) {
-        return whole(run, text, all -> all.toLowerCase(Locale.ROOT));
+        return mapString(run, text, all -> all.toLowerCase(Locale.ROOT));
     }
 
     /**
      * Converts the whole string at once, because case mapping can depend on context. Falls back to single code points
      * if the length changes.
      */
-    private static MarkedText whole(Run run, MarkedText text, UnaryOperator<String> change) {
+    private static MarkedText mapString(Run run, MarkedText text, UnaryOperator<String> mapping) {
         run.spend(text.length());
-        String changed = change.apply(text.toString());
+        String changed = mapping.apply(text.toString());
         return changed.length() == text.length()
                 ? new MarkedText(changed, text.marks())
-                : each(run, text, c -> change.apply(Character.toString(c)));
+                : mapCodePoints(run, text, c -> mapping.apply(Character.toString(c)));
     }
 
-    private static MarkedText each(Run run, MarkedText text, IntFunction<String> change) {
+    private static MarkedText mapCodePoints(Run run, MarkedText text, IntFunction<String> mapping) {
         TextBuilder out = new TextBuilder(run);
         String all = text.toString();
         for (int at = 0; at < all.length(); ) {
             int c = all.codePointAt(at);
-            out.add(change.apply(c), text, at);
+            out.add(mapping.apply(c), text, at);
             at += Character.charCount(c);
         }
         return out.build();
@@ -46,19 +46,19 @@ final class Letters {
         if (text.length() == 0) {
             return text;
         }
-        int second = text.place(1);
+        int second = text.offsetOf(1);
         return new TextBuilder(run)
-                .add(each(run, text.cut(0, second), c -> Character.toString(Character.toTitleCase(c))))
-                .add(lower(run, text.cut(second, text.length())))
+                .add(mapCodePoints(run, text.substring(0, second), c -> Character.toString(Character.toTitleCase(c))))
+                .add(lower(run, text.substring(second, text.length())))
                 .build();
     }
 
     /** Capitalizes each letter that does not follow a cased letter, and lowercases the rest. */
     static MarkedText title(Run run, MarkedText text) {
-        boolean[] within = {false};
-        return each(run, text, c -> {
-            int changed = within[0] ? Character.toLowerCase(c) : Character.toTitleCase(c);
-            within[0] = Character.isUpperCase(c) || Character.isLowerCase(c) || Character.isTitleCase(c);
+        boolean[] inWord = {false};
+        return mapCodePoints(run, text, c -> {
+            int changed = inWord[0] ? Character.toLowerCase(c) : Character.toTitleCase(c);
+            inWord[0] = Character.isUpperCase(c) || Character.isLowerCase(c) || Character.isTitleCase(c);
             return Character.toString(changed);
         });
     }

@@ -24,65 +24,65 @@ final class LinkParser {
         Object of(Object value, Scope scope);
     }
 
-    private final Cursor at;
+    private final Cursor cursor;
     private final ExpressionParser expressions;
     private final ValueParser values;
     private final ArgumentParser arguments;
 
-    LinkParser(Cursor at, ExpressionParser expressions) {
-        this.at = at;
+    LinkParser(Cursor cursor, ExpressionParser expressions) {
+        this.cursor = cursor;
         this.expressions = expressions;
-        this.values = new ValueParser(at, expressions);
-        this.arguments = new ArgumentParser(at, expressions);
+        this.values = new ValueParser(cursor, expressions);
+        this.arguments = new ArgumentParser(cursor, expressions);
     }
 
     /** Whether any expression parsed so far uses the current time. */
-    boolean asksForTime() {
-        return values.asksForTime();
+    boolean usesTime() {
+        return values.usesTime();
     }
 
     /** Parses a unary expression. Unary plus and minus bind more tightly than filters. */
     Expression read() {
         int minus = 0;
         int signs = 0;
-        for (; at.isSign("-") || at.isSign("+"); signs++) {
-            minus += at.take().text().equals("-") ? 1 : 0;
+        for (; cursor.isSymbol("-") || cursor.isSymbol("+"); signs++) {
+            minus += cursor.take().text().equals("-") ? 1 : 0;
         }
         Expression value = values.read();
-        List<Link> links = new ArrayList<>();
-        follow(links, false);
+        List<Link> operations = new ArrayList<>();
+        parsePostfix(operations, false);
         if (signs > 0) {
             String sign = minus % 2 == 1 ? "-" : "+";
-            links.add((number, scope) -> Arithmetic.of(scope.run(), sign, 0L, number));
+            operations.add((number, scope) -> Arithmetic.of(scope.run(), sign, 0L, number));
         }
-        follow(links, true);
-        return linked(value, links);
+        parsePostfix(operations, true);
+        return chain(value, operations);
     }
 
-    private static Expression linked(Expression value, List<Link> links) {
-        return links.isEmpty()
+    private static Expression chain(Expression value, List<Link> operations) {
+        return operations.isEmpty()
                 ? value
                 : scope -> {
-                    Object result = value.in(scope);
-                    for (Link link : links) {
-                        result = link.of(result, scope);
+                    Object result = value.evaluate(scope);
+                    for (Link operation : operations) {
+                        result = operation.of(result, scope);
                     }
                     return result;
                 };
     }
 
-    private void follow(List<Link> links, boolean withFilters) {
+    private void parsePostfix(List<Link> operations, boolean withFilters) {
         while (true) {
-            if (at.isSign("(")) {
-                links.add(call());
-            } else if (!withFilters && at.takesSign(".")) {
-                links.add(field());
-            } else if (!withFilters && at.takesSign("[")) {
-                links.add(subscript());
-            } else if (withFilters && at.takesSign("|")) {
-                links.add(filter());
-            } else if (withFilters && at.takesName("is")) {
-                links.add(test());
+            if (cursor.isSymbol("(")) {
+                operations.add(call());
+            } else if (!withFilters && cursor.acceptSymbol(".")) {
+                operations.add(field());
+            } else if (!withFilters && cursor.acceptSymbol("[")) {
+                operations.add(subscript());
+            } else if (withFilters && cursor.acceptSymbol("|")) {
+                operations.add(filter());
+            } else if (withFilters && cursor.acceptName("is")) {
+                operations.add(test());
             } else {
                 return;
             }
@@ -90,111 +90,111 @@ final class LinkParser {
     }
 
     private Link field() {
-        if (at.token().kind() == Kind.INTEGER) {
-            Long index = at.integer();
+        if (cursor.token().kind() == Kind.INTEGER) {
+            Long index = cursor.integer();
             return (value, scope) -> Access.item(scope.run(), value, index);
         }
-        String name = at.name();
+        String name = cursor.name();
         return (value, scope) -> Access.field(scope.run(), value, name);
     }
 
     private Link subscript() {
-        List<Expression> borders = new ArrayList<>();
-        borders.add(at.isSign(":") ? null : expressions.several());
-        while (at.takesSign(":")) {
-            borders.add(at.isSign(":") || at.isSign("]") ? null : expressions.one());
+        List<Expression> bounds = new ArrayList<>();
+        bounds.add(cursor.isSymbol(":") ? null : expressions.tupleOrExpression());
+        while (cursor.acceptSymbol(":")) {
+            bounds.add(cursor.isSymbol(":") || cursor.isSymbol("]") ? null : expressions.expression());
         }
-        at.mustSign("]");
-        if (borders.size() > 3) {
-            throw at.unknown("a slice of " + borders.size() + " borders");
+        cursor.expectSymbol("]");
+        if (bounds.size() > 3) {
+            throw cursor.unknown("a slice of " + bounds.size() + " borders");
         }
-        if (borders.size() == 1) {
+        if (bounds.size() == 1) {
             return (value, scope) ->
-                    Access.item(scope.run(), value, borders.get(0).in(scope));
+                    Access.item(scope.run(), value, bounds.get(0).evaluate(scope));
         }
         return (value, scope) -> {
             Object[] values = new Object[3];
-            for (int i = 0; i < borders.size(); i++) {
-                values[i] = borders.get(i) == null ? null : borders.get(i).in(scope);
+            for (int i = 0; i < bounds.size(); i++) {
+                values[i] = bounds.get(i) == null ? null : bounds.get(i).evaluate(scope);
             }
             return Slice.of(scope.run(), value, values[0], values[1], values[2]);
         };
     }
 
     private Link call() {
-        Given given = arguments.read();
-        return (value, scope) -> call(value, scope, given.in(scope));
+        Given args = arguments.read();
+        return (value, scope) -> call(value, scope, args.evaluate(scope));
     }
 
     /** Parses a function call, and adds one extra keyword argument to it. */
-    Expression callWith(String name, Expression more) {
-        Expression function = values.name(at.name());
-        Given given = arguments.read();
+    Expression callWith(String name, Expression extra) {
+        Expression function = values.name(cursor.name());
+        Given args = arguments.read();
         return scope -> {
-            Arguments usual = given.in(scope);
-            Map<String, Object> named = new LinkedHashMap<>(usual.named());
-            named.put(name, more.in(scope));
-            return call(function.in(scope), scope, new Arguments(usual.placed(), named));
+            Arguments explicitArgs = args.evaluate(scope);
+            Map<String, Object> named = new LinkedHashMap<>(explicitArgs.named());
+            named.put(name, extra.evaluate(scope));
+            return call(function.evaluate(scope), scope, new Arguments(explicitArgs.positional(), named));
         };
     }
 
-    private static Object call(Object value, Scope scope, Arguments given) {
+    private static Object call(Object value, Scope scope, Arguments args) {
         if (value instanceof Callable function) {
-            return function.call(scope.run(), given);
+            return function.call(scope.run(), args);
         }
         throw scope.run()
-                .failure(value instanceof Undefined missing ? missing.why() : "it calls " + Values.type(value));
+                .failure(value instanceof Undefined missing ? missing.reason() : "it calls " + Values.type(value));
     }
 
     /** Parses a filter name and its arguments. */
     private Link filter() {
-        int line = at.token().line();
-        String name = at.name();
+        int line = cursor.token().line();
+        String name = cursor.name();
         Filter filter = Filter.named(name);
-        Given given = at.isSign("(") ? arguments.read() : Given.NOTHING;
+        Given args = cursor.isSymbol("(") ? arguments.read() : Given.EMPTY;
         if (filter == null) {
             // Jinja also accepts an unknown filter in a branch that is never taken.
             return (value, scope) -> {
                 throw new UnknownConstruct(line, "the filter '" + name + "'");
             };
         }
-        return (value, scope) -> filter.of(scope.run(), value, given.in(scope));
+        return (value, scope) -> filter.of(scope.run(), value, args.evaluate(scope));
     }
 
     /** Parses a filter chain that applies to a block's output. */
     Expression filtered(Expression value) {
-        List<Link> links = new ArrayList<>();
-        links.add(filter());
-        follow(links, true);
-        return linked(value, links);
+        List<Link> operations = new ArrayList<>();
+        operations.add(filter());
+        parsePostfix(operations, true);
+        return chain(value, operations);
     }
 
     private Link test() {
-        boolean negated = at.takesName("not");
-        int line = at.token().line();
-        String name = at.isSign("==") || at.isSign("!=") ? at.take().text() : at.name();
+        boolean negated = cursor.acceptName("not");
+        int line = cursor.token().line();
+        String name = cursor.isSymbol("==") || cursor.isSymbol("!=") ? cursor.take().text() : cursor.name();
         Check check = Check.named(name);
         if (check == null) {
             throw new UnknownConstruct(line, "the test 'is " + name + "'");
         }
-        Given given = at.isSign("(") ? arguments.read() : beginsValue() ? argument() : Given.NOTHING;
-        return (value, scope) -> check.of(scope.run(), value, given.in(scope)) != negated;
+        Given args = cursor.isSymbol("(") ? arguments.read() : beginsValue() ? argument() : Given.EMPTY;
+        return (value, scope) -> check.of(scope.run(), value, args.evaluate(scope)) != negated;
     }
 
     /** Parses a test's argument when it has no parentheses. */
     private Given argument() {
         Expression value = values.read();
-        List<Link> links = new ArrayList<>();
-        follow(links, false);
-        Expression whole = linked(value, links);
-        return scope -> new Arguments(Collections.singletonList(whole.in(scope)), Map.of());
+        List<Link> operations = new ArrayList<>();
+        parsePostfix(operations, false);
+        Expression expression = chain(value, operations);
+        return scope -> new Arguments(Collections.singletonList(expression.evaluate(scope)), Map.of());
     }
 
     private boolean beginsValue() {
-        return switch (at.token().kind()) {
+        return switch (cursor.token().kind()) {
             case STRING, INTEGER, DECIMAL -> true;
-            case NAME -> !NO_ARGUMENTS.contains(at.token().text());
-            case SIGN -> at.isSign("[") || at.isSign("{");
+            case NAME -> !NO_ARGUMENTS.contains(cursor.token().text());
+            case SIGN -> cursor.isSymbol("[") || cursor.isSymbol("{");
             default -> false;
         };
     }

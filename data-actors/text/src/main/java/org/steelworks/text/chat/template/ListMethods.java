@@ -6,30 +6,30 @@ import org.steelworks.text.chat.template.value.Callable;
 
 /** Python's list methods. Mutating methods fail, as in the sandbox of transformers. */
 final class ListMethods {
-    private static final Set<String> CHANGES =
+    private static final Set<String> MUTATORS =
             Set.of("append", "clear", "extend", "insert", "pop", "remove", "reverse", "sort");
 
     private ListMethods() {}
 
     /** Returns the bound method, or null if lists have no such method. */
     static Callable named(List<?> list, String name) {
-        if (CHANGES.contains(name)) {
-            return (run, given) -> {
+        if (MUTATORS.contains(name)) {
+            return (run, args) -> {
                 throw run.failure("it changes a list with ." + name + "(), which templates may not");
             };
         }
         return switch (name) {
-            case "copy" -> (run, given) -> list;
+            case "copy" -> (run, args) -> list;
             case "count" ->
-                (run, given) -> {
-                    Object value = given.of(run, "count", "value")[0];
+                (run, args) -> {
+                    Object value = args.of(run, "count", "value")[0];
                     return list.stream()
                             .filter(element -> Comparison.equal(run, element, value))
                             .count();
                 };
             case "index" ->
-                (run, given) -> {
-                    Object value = given.of(run, "index", "value")[0];
+                (run, args) -> {
+                    Object value = args.of(run, "index", "value")[0];
                     for (int i = 0; i < list.size(); i++) {
                         if (Comparison.equal(run, list.get(i), value)) {
                             return (long) i;

@@ -9,43 +9,43 @@ import org.steelworks.text.chat.template.value.Values;
  * A {@code for} statement.
  *
  * @param condition the element filter, or null for none
- * @param otherwise the {@code else} body, which is rendered if no elements remain
+ * @param elseBody the {@code else} body, which is rendered if no elements remain
  */
-record Loop(int line, Target target, Expression values, Expression condition, Statement body, Statement otherwise)
+record Loop(int line, Target target, Expression values, Expression condition, Statement body, Statement elseBody)
         implements Statement {
 
     @Override
     public Then write(Scope scope, TextBuilder out) {
-        scope.run().at(line);
-        List<?> list = Values.list(scope.run(), values.in(scope));
+        scope.run().enterLine(line);
+        List<?> list = Values.list(scope.run(), values.evaluate(scope));
         if (condition != null) {
-            list = chosen(list, scope);
+            list = filtered(list, scope);
         }
         if (list.isEmpty()) {
-            return otherwise.write(scope.within(), out);
+            return elseBody.write(scope.child(), out);
         }
-        Object[] known = {null};
+        Object[] lastChangedArgs = {null};
         for (int i = 0; i < list.size(); i++) {
-            scope.run().at(line);
-            Scope round = scope.within();
-            target.set(round, list.get(i));
-            round.set("loop", new LoopPlace(list, i, known));
-            if (body.write(round, out) == Then.BEHIND_LOOP) {
+            scope.run().enterLine(line);
+            Scope iterationScope = scope.child();
+            target.set(iterationScope, list.get(i));
+            iterationScope.set("loop", new LoopPlace(list, i, lastChangedArgs));
+            if (body.write(iterationScope, out) == Then.BEHIND_LOOP) {
                 break;
             }
         }
         return Then.ON;
     }
 
-    private List<?> chosen(List<?> list, Scope scope) {
-        List<Object> chosen = new ArrayList<>();
+    private List<?> filtered(List<?> list, Scope scope) {
+        List<Object> filtered = new ArrayList<>();
         for (Object value : list) {
-            Scope round = scope.within();
-            target.set(round, value);
-            if (Values.isTrue(condition.in(round))) {
-                chosen.add(value);
+            Scope iterationScope = scope.child();
+            target.set(iterationScope, value);
+            if (Values.isTrue(condition.evaluate(iterationScope))) {
+                filtered.add(value);
             }
         }
-        return chosen;
+        return filtered;
     }
 }

@@ -10,14 +10,14 @@ import org.steelworks.text.chat.template.value.Undefined;
 final class LoopPlace {
     private final List<?> list;
     /** Holds the arguments of the latest {@code loop.changed()} call. All iterations share it. */
-    private final Object[] known;
+    private final Object[] lastChangedArgs;
 
     private final int index;
 
-    LoopPlace(List<?> list, int index, Object[] known) {
+    LoopPlace(List<?> list, int index, Object[] lastChangedArgs) {
         this.list = list;
         this.index = index;
-        this.known = known;
+        this.lastChangedArgs = lastChangedArgs;
     }
 
     /** Returns the attribute with this name. */
@@ -43,16 +43,16 @@ final class LoopPlace {
         };
     }
 
-    private Object cycle(Run run, Arguments given) {
-        if (given.placed().isEmpty()) {
+    private Object cycle(Run run, Arguments args) {
+        if (args.positional().isEmpty()) {
             throw run.failure("its loop.cycle() is given nothing");
         }
-        return given.placed().get(index % given.placed().size());
+        return args.positional().get(index % args.positional().size());
     }
 
-    private Object changed(Run run, Arguments given) {
-        boolean same = known[0] != null && Comparison.equal(run, known[0], given.placed());
-        known[0] = given.placed();
+    private Object changed(Run run, Arguments args) {
+        boolean same = lastChangedArgs[0] != null && Comparison.equal(run, lastChangedArgs[0], args.positional());
+        lastChangedArgs[0] = args.positional();
         return !same;
     }
 }

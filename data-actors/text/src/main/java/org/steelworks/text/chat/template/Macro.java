@@ -12,24 +12,24 @@ import org.steelworks.text.chat.template.value.Undefined;
 record Macro(String name, List<Parameter> parameters, Statement body) {
     private static final String CALLER = "caller";
 
-    /** @param usual the default value, or null if there is none */
-    record Parameter(String name, Expression usual) {}
+    /** @param defaultValue the default value, or null if there is none */
+    record Parameter(String name, Expression defaultValue) {}
 
     /** Returns a closure over the enclosing scope. */
-    Callable in(Scope around) {
+    Callable bind(Scope enclosing) {
         String[] names = parameters.stream().map(Parameter::name).toArray(String[]::new);
-        return (run, given) -> {
-            Map<String, Object> named = new HashMap<>(given.named());
-            Scope scope = around.within();
+        return (run, args) -> {
+            Map<String, Object> named = new HashMap<>(args.named());
+            Scope scope = enclosing.child();
             Object caller = named.remove(CALLER);
             scope.set(
                     CALLER,
                     caller == null ? new Undefined("nobody calls the macro '" + name + "' with a body") : caller);
-            Object[] values = new Arguments(given.placed(), named).of(run, name, names);
+            Object[] values = new Arguments(args.positional(), named).of(run, name, names);
             for (int i = 0; i < names.length; i++) {
-                Expression usual = parameters.get(i).usual();
+                Expression defaultValue = parameters.get(i).defaultValue();
                 boolean isMissing = values[i] == Undefined.ARGUMENT;
-                scope.set(names[i], !isMissing ? values[i] : usual == null ? missing(names[i]) : usual.in(scope));
+                scope.set(names[i], !isMissing ? values[i] : defaultValue == null ? missing(names[i]) : defaultValue.evaluate(scope));
             }
             run.enterCall();
             TextBuilder out = new TextBuilder(run);

@@ -11,31 +11,31 @@ import org.steelworks.text.chat.template.value.Values;
 
 /** Python's dict methods. Mutating methods fail, as in the sandbox of transformers. */
 final class MapMethods {
-    private static final Set<String> CHANGES = Set.of("clear", "pop", "popitem", "setdefault", "update");
+    private static final Set<String> MUTATORS = Set.of("clear", "pop", "popitem", "setdefault", "update");
 
     private MapMethods() {}
 
     /** Returns the bound method, or null if dicts have no such method. */
     static Callable named(Map<?, ?> map, String name) {
-        if (CHANGES.contains(name)) {
-            return (run, given) -> {
+        if (MUTATORS.contains(name)) {
+            return (run, args) -> {
                 throw run.failure("it changes a map with ." + name + "(), which templates may not");
             };
         }
         return switch (name) {
-            case "items" -> (run, given) -> items(run, map);
-            case "keys" -> (run, given) -> Values.list(run, map);
+            case "items" -> (run, args) -> items(run, map);
+            case "keys" -> (run, args) -> Values.list(run, map);
             case "values" ->
-                (run, given) -> {
+                (run, args) -> {
                     run.spend(map.size());
                     return new ArrayList<Object>(map.values());
                 };
-            case "copy" -> (run, given) -> map;
+            case "copy" -> (run, args) -> map;
             case "get" ->
-                (run, given) -> {
-                    Object[] values = given.of(run, "get", "key", "default");
+                (run, args) -> {
+                    Object[] values = args.of(run, "get", "key", "default");
                     Object key = Access.key(run, values[0]);
-                    return map.containsKey(key) ? map.get(key) : given.placed().size() > 1 ? values[1] : null;
+                    return map.containsKey(key) ? map.get(key) : args.positional().size() > 1 ? values[1] : null;
                 };
             default -> null;
         };

@@ -10,27 +10,27 @@ import org.steelworks.text.chat.template.value.Undefined;
 final class Numbers {
     private Numbers() {}
 
-    static Object whole(Run run, Object value, Arguments given) {
-        Object[] values = given.of(run, "int", "default", "base");
+    static Object toInt(Run run, Object value, Arguments args) {
+        Object[] values = args.of(run, "int", "default", "base");
         if (values[1] != Undefined.ARGUMENT) {
-            throw run.unknown("the filter 'int' with a base");
+            throw run.unsupported("the filter 'int' with a base");
         }
         Object number =
-                value instanceof Long || value instanceof Boolean ? (Object) Arithmetic.whole(value) : number(value);
-        if (number instanceof Double decimal && Math.abs(decimal) < Long.MAX_VALUE) {
-            return decimal.longValue();
+                value instanceof Long || value instanceof Boolean ? (Object) Arithmetic.toLong(value) : number(value);
+        if (number instanceof Double real && Math.abs(real) < Long.MAX_VALUE) {
+            return real.longValue();
         }
-        return number instanceof Long ? number : otherwise(values[0], 0L);
+        return number instanceof Long ? number : orDefault(values[0], 0L);
     }
 
-    static Object decimal(Run run, Object value, Arguments given) {
-        Object otherwise = given.of(run, "float", "default")[0];
+    static Object toFloat(Run run, Object value, Arguments args) {
+        Object fallback = args.of(run, "float", "default")[0];
         Object number = number(value);
-        return number == null ? otherwise(otherwise, 0.0) : (Object) Arithmetic.decimal(number);
+        return number == null ? orDefault(fallback, 0.0) : (Object) Arithmetic.toDouble(number);
     }
 
-    private static Object otherwise(Object given, Object usual) {
-        return given == Undefined.ARGUMENT ? usual : given;
+    private static Object orDefault(Object argument, Object defaultValue) {
+        return argument == Undefined.ARGUMENT ? defaultValue : argument;
     }
 
     private static Object number(Object value) {

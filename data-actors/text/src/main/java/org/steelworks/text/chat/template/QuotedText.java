@@ -4,8 +4,8 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 /** Decodes the Python escape sequences in a string literal. */
 final class QuotedText {
-    private static final String SHORT = "\\'\"abfnrtv";
-    private static final String MEANT = "\\'\"\u0007\b\f\n\r\t\u000B";
+    private static final String ESCAPE_LETTERS = "\\'\"abfnrtv";
+    private static final String ESCAPE_VALUES = "\\'\"\u0007\b\f\n\r\t\u000B";
 
     private QuotedText() {}
 
@@ -20,12 +20,12 @@ final class QuotedText {
                 continue;
             }
             char escaped = inner.charAt(at++);
-            int known = SHORT.indexOf(escaped);
-            int digits = "xuU".indexOf(escaped);
-            if (known >= 0) {
-                text.append(MEANT.charAt(known));
-            } else if (digits >= 0) {
-                int end = at + (2 << digits);
+            int escapeIndex = ESCAPE_LETTERS.indexOf(escaped);
+            int hexKind = "xuU".indexOf(escaped);
+            if (escapeIndex >= 0) {
+                text.append(ESCAPE_VALUES.charAt(escapeIndex));
+            } else if (hexKind >= 0) {
+                int end = at + (2 << hexKind);
                 text.appendCodePoint(number(inner, at, end, 16, line));
                 at = end;
             } else if (Character.digit(escaped, 8) >= 0) {

@@ -8,15 +8,15 @@ import org.steelworks.text.chat.template.value.Undefined;
 /** A variable scope. Variables set inside a loop or macro are not visible outside it. */
 final class Scope {
     private final Run run;
-    private final Scope around;
+    private final Scope parent;
     private final Map<String, Object> names = new HashMap<>();
 
-    Scope(Run run, Scope around) {
+    Scope(Run run, Scope parent) {
         this.run = run;
-        this.around = around;
+        this.parent = parent;
     }
 
-    Scope within() {
+    Scope child() {
         return new Scope(run, this);
     }
 
@@ -25,7 +25,7 @@ final class Scope {
     }
 
     Object get(String name) {
-        for (Scope scope = this; scope != null; scope = scope.around) {
+        for (Scope scope = this; scope != null; scope = scope.parent) {
             if (scope.names.containsKey(name)) {
                 return scope.names.get(name);
             }

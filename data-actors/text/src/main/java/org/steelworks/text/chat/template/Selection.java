@@ -15,53 +15,53 @@ import org.steelworks.text.chat.template.value.Values;
 final class Selection {
     private Selection() {}
 
-    static Object map(Run run, Object value, Arguments given) {
+    static Object map(Run run, Object value, Arguments args) {
         List<Object> results = new ArrayList<>();
-        Object attribute = given.named().get("attribute");
+        Object attribute = args.named().get("attribute");
         if (attribute != null) {
-            Object otherwise = given.named().get("default");
+            Object defaultValue = args.named().get("default");
             for (Object element : Values.list(run, value)) {
                 Object field = attribute(run, element, attribute);
-                results.add(field instanceof Undefined && otherwise != null ? otherwise : field);
+                results.add(field instanceof Undefined && defaultValue != null ? defaultValue : field);
             }
             return results;
         }
-        if (given.placed().isEmpty()) {
+        if (args.positional().isEmpty()) {
             throw run.failure("its filter map is given neither a filter nor an attribute");
         }
-        String name = Values.text(run, given.placed().get(0)).toString();
+        String name = Values.text(run, args.positional().get(0)).toString();
         Filter filter = Filter.named(name);
         if (filter == null) {
-            throw run.unknown("the filter '" + name + "'");
+            throw run.unsupported("the filter '" + name + "'");
         }
         for (Object element : Values.list(run, value)) {
-            results.add(filter.of(run, element, given.from(1)));
+            results.add(filter.of(run, element, args.from(1)));
         }
         return results;
     }
 
-    static Object select(Run run, Object value, Arguments given, boolean byAttribute, boolean wanted) {
-        int at = byAttribute ? 1 : 0;
-        if (given.placed().size() < at) {
+    static Object select(Run run, Object value, Arguments args, boolean byAttribute, boolean wanted) {
+        int argIndex = byAttribute ? 1 : 0;
+        if (args.positional().size() < argIndex) {
             throw run.failure("it selects by a field without a name");
         }
-        Check check = (r, element, none) -> Values.isTrue(element);
-        if (given.placed().size() > at) {
-            String name = Values.text(run, given.placed().get(at)).toString();
+        Check check = (r, element, unused) -> Values.isTrue(element);
+        if (args.positional().size() > argIndex) {
+            String name = Values.text(run, args.positional().get(argIndex)).toString();
             check = Check.named(name);
             if (check == null) {
-                throw run.unknown("the test '" + name + "'");
+                throw run.unsupported("the test '" + name + "'");
             }
-            at++;
+            argIndex++;
         }
-        List<Object> chosen = new ArrayList<>();
+        List<Object> selected = new ArrayList<>();
         for (Object element : Values.list(run, value)) {
-            Object asked = byAttribute ? attribute(run, element, given.placed().get(0)) : element;
-            if (check.of(run, asked, given.from(at)) == wanted) {
-                chosen.add(element);
+            Object subject = byAttribute ? attribute(run, element, args.positional().get(0)) : element;
+            if (check.of(run, subject, args.from(argIndex)) == wanted) {
+                selected.add(element);
             }
         }
-        return chosen;
+        return selected;
     }
 
     /** Resolves a dotted attribute path. Returns the element itself if no attribute is named. */
@@ -81,24 +81,24 @@ final class Selection {
     }
 
     /** The sort key of an element. */
-    static Object key(Run run, Object element, Object attribute, boolean isExact) {
+    static Object key(Run run, Object element, Object attribute, boolean caseSensitive) {
         Object key = attribute(run, element, attribute);
         if (key instanceof Tuple pair) {
             key = pair.get(0);
         }
-        return key instanceof MarkedText text && !isExact ? Letters.lower(run, text) : key;
+        return key instanceof MarkedText text && !caseSensitive ? Letters.lower(run, text) : key;
     }
 
     static Object unique(Run run, List<?> list) {
-        List<Object> different = new ArrayList<>();
+        List<Object> distinct = new ArrayList<>();
         List<Object> keys = new ArrayList<>();
         for (Object element : list) {
             Object key = key(run, element, null, false);
-            if (keys.stream().noneMatch(known -> Comparison.equal(run, known, key))) {
+            if (keys.stream().noneMatch(seen -> Comparison.equal(run, seen, key))) {
                 keys.add(key);
-                different.add(element);
+                distinct.add(element);
             }
         }
-        return different;
+        return distinct;
     }
 }

@@ -14,26 +14,26 @@ final class Slice {
     private Slice() {}
 
     /** Omitted bounds are null. */
-    static Object of(Run run, Object value, Object from, Object to, Object by) {
-        int step = by == null ? 1 : Values.count(run, by);
+    static Object of(Run run, Object value, Object from, Object to, Object stepValue) {
+        int step = stepValue == null ? 1 : Values.toInt(run, stepValue);
         if (step == 0) {
             throw run.failure("it takes a slice in steps of 0");
         }
         if (value instanceof MarkedText text && step == 1) {
             run.spend(text.length());
             int size = text.size();
-            int begin = border(run, from, 0, size, step);
-            int end = Math.max(begin, border(run, to, size, size, step));
-            return text.cut(text.place(begin), text.place(end));
+            int begin = bound(run, from, 0, size, step);
+            int end = Math.max(begin, bound(run, to, size, size, step));
+            return text.substring(text.offsetOf(begin), text.offsetOf(end));
         }
         if (!(value instanceof MarkedText || value instanceof List<?>)) {
             throw run.failure(
-                    value instanceof Undefined missing ? missing.why() : "it takes a slice of " + Values.type(value));
+                    value instanceof Undefined missing ? missing.reason() : "it takes a slice of " + Values.type(value));
         }
         List<?> all = Values.list(run, value);
-        int end = border(run, to, step > 0 ? all.size() : -1, all.size(), step);
+        int end = bound(run, to, step > 0 ? all.size() : -1, all.size(), step);
         List<Object> part = new ArrayList<>();
-        for (long at = border(run, from, step > 0 ? 0 : all.size() - 1, all.size(), step);
+        for (long at = bound(run, from, step > 0 ? 0 : all.size() - 1, all.size(), step);
                 step > 0 ? at < end : at > end;
                 at += step) {
             part.add(all.get((int) at));
@@ -46,12 +46,12 @@ final class Slice {
         return value instanceof Tuple ? new Tuple(part) : part;
     }
 
-    private static int border(Run run, Object at, int otherwise, int size, int step) {
+    private static int bound(Run run, Object at, int defaultIndex, int size, int step) {
         if (at == null) {
-            return otherwise;
+            return defaultIndex;
         }
-        long place = Values.count(run, at);
+        long index = Values.toInt(run, at);
         int lowest = step > 0 ? 0 : -1;
-        return (int) Math.max(lowest, Math.min(size + lowest, place < 0 ? place + size : place));
+        return (int) Math.max(lowest, Math.min(size + lowest, index < 0 ? index + size : index));
     }
 }

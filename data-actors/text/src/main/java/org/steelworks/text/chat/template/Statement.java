@@ -17,9 +17,9 @@ interface Statement {
     static Statement all(List<Statement> parts) {
         return (scope, out) -> {
             for (Statement part : parts) {
-                Then then = part.write(scope, out);
-                if (then != Then.ON) {
-                    return then;
+                Then flow = part.write(scope, out);
+                if (flow != Then.ON) {
+                    return flow;
                 }
             }
             return Then.ON;

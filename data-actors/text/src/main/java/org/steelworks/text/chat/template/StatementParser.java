@@ -12,32 +12,32 @@ import org.steelworks.text.chat.template.value.Values;
 import org.steelworks.text.chat.template.value.Written;
 
 /** Parses literal text, output tags and statements. */
-record StatementParser(Cursor at, ExpressionParser expressions) {
-    private static final Statement NOTHING = (scope, out) -> Then.ON;
+record StatementParser(Cursor cursor, ExpressionParser expressions) {
+    private static final Statement NO_OP = (scope, out) -> Then.ON;
 
-    Statement whole() {
+    Statement parseTemplate() {
         return body("", Set.of());
     }
 
     /**
      * Parses a block up to one of the {@code ends} keywords, and leaves the cursor on that keyword.
      *
-     * @param word the keyword that opened the block, for error messages
+     * @param keyword the keyword that opened the block, for error messages
      */
-    private Statement body(String word, Set<String> ends) {
-        at.enter();
-        int line = at.token().line();
+    private Statement body(String keyword, Set<String> ends) {
+        cursor.enter();
+        int line = cursor.token().line();
         List<Statement> parts = new ArrayList<>();
         while (true) {
-            Token token = at.take();
-            if (token.kind() == Kind.STATEMENT && ends.contains(at.token().text())) {
+            Token token = cursor.take();
+            if (token.kind() == Kind.STATEMENT && ends.contains(cursor.token().text())) {
                 break;
             }
             if (token.kind() == Kind.END) {
                 if (ends.isEmpty()) {
                     break;
                 }
-                throw new UnknownConstruct(line, "a {% " + word + " %} without end");
+                throw new UnknownConstruct(line, "a {% " + keyword + " %} without end");
             }
             parts.add(
                     switch (token.kind()) {
@@ -46,15 +46,15 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
                         default -> statement();
                     });
         }
-        at.leave();
+        cursor.leave();
         return parts.size() == 1 ? parts.get(0) : Statement.all(parts);
     }
 
     /** Parses a block and its end keyword, and leaves the cursor on the end tag's closing delimiter. */
-    private Statement closed(String word) {
-        at.close();
-        Statement body = body(word, Set.of("end" + word));
-        at.take();
+    private Statement block(String keyword) {
+        cursor.expectTagEnd();
+        Statement body = body(keyword, Set.of("end" + keyword));
+        cursor.take();
         return body;
     }
 
@@ -66,49 +66,49 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
     }
 
     private Statement output() {
-        int line = at.token().line();
-        Expression value = expressions.several();
-        at.close();
+        int line = cursor.token().line();
+        Expression value = expressions.tupleOrExpression();
+        cursor.expectTagEnd();
         return output(line, value);
     }
 
     private static Statement output(int line, Expression value) {
         return (scope, out) -> {
-            scope.run().at(line);
-            out.add(Written.text(scope.run(), value.in(scope)));
+            scope.run().enterLine(line);
+            out.add(Written.text(scope.run(), value.evaluate(scope)));
             return Then.ON;
         };
     }
 
     private Statement statement() {
-        int line = at.token().line();
-        String word = at.name();
+        int line = cursor.token().line();
+        String keyword = cursor.name();
         Statement statement =
-                switch (word) {
-                    case "if" -> choice(line);
+                switch (keyword) {
+                    case "if" -> ifStatement(line);
                     case "for" -> loop(line);
                     case "set" -> assignment(line);
                     case "macro" -> macro(line);
                     case "call" -> call(line);
                     case "with" -> with(line);
-                    case "print" -> output(line, expressions.several());
+                    case "print" -> output(line, expressions.tupleOrExpression());
                     case "filter" -> {
                         Part part = new Part();
-                        Expression filtered = expressions.links().filtered(part);
-                        part.body = closed(word);
+                        Expression filtered = expressions.postfix().filtered(part);
+                        part.body = block(keyword);
                         yield output(line, filtered);
                     }
                     case "generation" -> {
                         // This tag marks assistant text for training in transformers. Here it only renders its body.
                         Part part = new Part();
-                        part.body = closed(word);
+                        part.body = block(keyword);
                         yield output(line, part);
                     }
                     case "break" -> (scope, out) -> Then.BEHIND_LOOP;
                     case "continue" -> (scope, out) -> Then.NEXT_ROUND;
-                    default -> throw new UnknownConstruct(line, "the statement {% " + word + " %}");
+                    default -> throw new UnknownConstruct(line, "the statement {% " + keyword + " %}");
                 };
-        at.close();
+        cursor.expectTagEnd();
         return statement;
     }
 
@@ -117,40 +117,40 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
         private Statement body;
 
         @Override
-        public Object in(Scope scope) {
+        public Object evaluate(Scope scope) {
             TextBuilder text = new TextBuilder(scope.run());
-            body.write(scope.within(), text);
+            body.write(scope.child(), text);
             return text.build();
         }
     }
 
     private record Branch(int line, Expression condition, Statement body) {}
 
-    private Statement choice(int line) {
+    private Statement ifStatement(int line) {
         List<Branch> branches = new ArrayList<>();
-        Statement otherwise = NOTHING;
-        Expression condition = expressions.several();
+        Statement elseBody = NO_OP;
+        Expression condition = expressions.tupleOrExpression();
         int start = line;
         while (true) {
-            at.close();
+            cursor.expectTagEnd();
             Statement body = body("if", condition == null ? Set.of("endif") : Set.of("elif", "else", "endif"));
             if (condition == null) {
-                otherwise = body;
+                elseBody = body;
             } else {
                 branches.add(new Branch(start, condition, body));
             }
-            start = at.token().line();
-            String word = at.name();
-            if (word.equals("endif")) {
+            start = cursor.token().line();
+            String keyword = cursor.name();
+            if (keyword.equals("endif")) {
                 break;
             }
-            condition = word.equals("elif") ? expressions.several() : null;
+            condition = keyword.equals("elif") ? expressions.tupleOrExpression() : null;
         }
-        Statement last = otherwise;
+        Statement last = elseBody;
         return (scope, out) -> {
             for (Branch branch : branches) {
-                scope.run().at(branch.line());
-                if (Values.isTrue(branch.condition().in(scope))) {
+                scope.run().enterLine(branch.line());
+                if (Values.isTrue(branch.condition().evaluate(scope))) {
                     return branch.body().write(scope, out);
                 }
             }
@@ -160,58 +160,58 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
 
     private Statement loop(int line) {
         Target target = targets();
-        at.mustName("in");
+        cursor.expectName("in");
         Expression values = expressions.or();
-        Expression condition = at.takesName("if") ? expressions.one() : null;
-        if (at.isName("recursive")) {
-            throw at.unknown("a loop that calls itself");
+        Expression condition = cursor.acceptName("if") ? expressions.expression() : null;
+        if (cursor.isName("recursive")) {
+            throw cursor.unknown("a loop that calls itself");
         }
-        at.close();
+        cursor.expectTagEnd();
         Statement body = body("for", Set.of("else", "endfor"));
-        Statement otherwise = NOTHING;
-        if (at.takesName("else")) {
-            at.close();
-            otherwise = body("for", Set.of("endfor"));
+        Statement elseBody = NO_OP;
+        if (cursor.acceptName("else")) {
+            cursor.expectTagEnd();
+            elseBody = body("for", Set.of("endfor"));
         }
-        at.take();
-        return new Loop(line, target, values, condition, body, otherwise);
+        cursor.take();
+        return new Loop(line, target, values, condition, body, elseBody);
     }
 
     private Target targets() {
         List<Target> targets = new ArrayList<>();
         boolean isList = false;
-        boolean isBracketed = at.takesSign("(");
+        boolean isBracketed = cursor.acceptSymbol("(");
         do {
-            if (at.token().kind() != Kind.NAME || at.isName("in")) {
+            if (cursor.token().kind() != Kind.NAME || cursor.isName("in")) {
                 break;
             }
             targets.add(target());
-            isList |= at.isSign(",");
-        } while (at.takesSign(","));
+            isList |= cursor.isSymbol(",");
+        } while (cursor.acceptSymbol(","));
         if (isBracketed) {
-            at.mustSign(")");
+            cursor.expectSymbol(")");
         }
-        return isList ? Target.all(targets) : targets.isEmpty() ? Target.name(at.name()) : targets.get(0);
+        return isList ? Target.all(targets) : targets.isEmpty() ? Target.name(cursor.name()) : targets.get(0);
     }
 
     private Target target() {
-        String name = at.name();
-        return at.takesSign(".") ? Target.field(name, at.name()) : Target.name(name);
+        String name = cursor.name();
+        return cursor.acceptSymbol(".") ? Target.field(name, cursor.name()) : Target.name(name);
     }
 
     private Statement assignment(int line) {
         Target target = targets();
         Expression value;
-        if (at.takesSign("=")) {
-            value = expressions.several();
+        if (cursor.acceptSymbol("=")) {
+            value = expressions.tupleOrExpression();
         } else {
             Part part = new Part();
-            value = at.takesSign("|") ? expressions.links().filtered(part) : part;
-            part.body = closed("set");
+            value = cursor.acceptSymbol("|") ? expressions.postfix().filtered(part) : part;
+            part.body = block("set");
         }
         return (scope, out) -> {
-            scope.run().at(line);
-            target.set(scope, value.in(scope));
+            scope.run().enterLine(line);
+            target.set(scope, value.evaluate(scope));
             return Then.ON;
         };
     }
@@ -219,44 +219,44 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
     private Statement with(int line) {
         List<Target> targets = new ArrayList<>();
         List<Expression> values = new ArrayList<>();
-        while (at.token().kind() != Kind.CLOSE) {
+        while (cursor.token().kind() != Kind.CLOSE) {
             targets.add(target());
-            at.mustSign("=");
-            values.add(expressions.one());
-            if (at.token().kind() != Kind.CLOSE) {
-                at.mustSign(",");
+            cursor.expectSymbol("=");
+            values.add(expressions.expression());
+            if (cursor.token().kind() != Kind.CLOSE) {
+                cursor.expectSymbol(",");
             }
         }
-        Statement body = closed("with");
+        Statement body = block("with");
         return (scope, out) -> {
-            scope.run().at(line);
-            Scope inner = scope.within();
+            scope.run().enterLine(line);
+            Scope inner = scope.child();
             for (int i = 0; i < values.size(); i++) {
-                targets.get(i).set(inner, values.get(i).in(scope));
+                targets.get(i).set(inner, values.get(i).evaluate(scope));
             }
             return body.write(inner, out);
         };
     }
 
     private Statement macro(int line) {
-        String name = at.name();
+        String name = cursor.name();
         List<Macro.Parameter> parameters = parameters();
-        Macro macro = new Macro(name, parameters, closed("macro"));
+        Macro macro = new Macro(name, parameters, block("macro"));
         return (scope, out) -> {
-            scope.run().at(line);
-            scope.set(name, macro.in(scope));
+            scope.run().enterLine(line);
+            scope.set(name, macro.bind(scope));
             return Then.ON;
         };
     }
 
     private List<Macro.Parameter> parameters() {
         List<Macro.Parameter> parameters = new ArrayList<>();
-        at.mustSign("(");
-        while (!at.takesSign(")")) {
-            String name = at.name();
-            parameters.add(new Macro.Parameter(name, at.takesSign("=") ? expressions.one() : null));
-            if (!at.isSign(")")) {
-                at.mustSign(",");
+        cursor.expectSymbol("(");
+        while (!cursor.acceptSymbol(")")) {
+            String name = cursor.name();
+            parameters.add(new Macro.Parameter(name, cursor.acceptSymbol("=") ? expressions.expression() : null));
+            if (!cursor.isSymbol(")")) {
+                cursor.expectSymbol(",");
             }
         }
         return parameters;
@@ -264,14 +264,14 @@ record StatementParser(Cursor at, ExpressionParser expressions) {
 
     /** Parses a {@code call} block, which passes its body to a macro as {@code caller}. */
     private Statement call(int line) {
-        List<Macro.Parameter> parameters = at.isSign("(") ? parameters() : List.of();
-        Expression call = expressions.links().callWith("caller", scope -> scope.get(" caller"));
-        Macro caller = new Macro("caller", parameters, closed("call"));
+        List<Macro.Parameter> parameters = cursor.isSymbol("(") ? parameters() : List.of();
+        Expression call = expressions.postfix().callWith("caller", scope -> scope.get(" caller"));
+        Macro caller = new Macro("caller", parameters, block("call"));
         return (scope, out) -> {
-            scope.run().at(line);
-            Scope inner = scope.within();
-            inner.set(" caller", caller.in(scope));
-            out.add(Written.text(scope.run(), call.in(inner)));
+            scope.run().enterLine(line);
+            Scope inner = scope.child();
+            inner.set(" caller", caller.bind(scope));
+            out.add(Written.text(scope.run(), call.evaluate(inner)));
             return Then.ON;
         };
     }

@@ -17,14 +17,14 @@ final class TimeText {
                 text.append(c);
                 continue;
             }
-            boolean isShort = format.charAt(at + 1) == '-' && at + 2 < format.length();
-            at += isShort ? 2 : 1;
-            text.append(part(run, format.charAt(at), isShort));
+            boolean unpadded = format.charAt(at + 1) == '-' && at + 2 < format.length();
+            at += unpadded ? 2 : 1;
+            text.append(directive(run, format.charAt(at), unpadded));
         }
         return MarkedText.of(text.toString());
     }
 
-    private static String part(Run run, char code, boolean isShort) {
+    private static String directive(Run run, char code, boolean unpadded) {
         String pattern =
                 switch (code) {
                     case 'a' -> "EEE";
@@ -49,9 +49,9 @@ final class TimeText {
                     case '%' -> "'%'";
                     case 'n' -> "'\n'";
                     case 't' -> "'\t'";
-                    default -> throw run.unknown("the form %" + code + " of a date");
+                    default -> throw run.unsupported("the form %" + code + " of a date");
                 };
         String text = DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH).format(run.now());
-        return isShort ? text.replaceFirst("^0+(?=.)", "") : text;
+        return unpadded ? text.replaceFirst("^0+(?=.)", "") : text;
     }
 }

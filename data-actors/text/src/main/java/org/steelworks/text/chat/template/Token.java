@@ -22,7 +22,7 @@ record Token(Kind kind, String text, int line) {
         END
     }
 
-    boolean is(Kind other, String itsText) {
-        return kind == other && text.equals(itsText);
+    boolean is(Kind expectedKind, String expectedText) {
+        return kind == expectedKind && text.equals(expectedText);
     }
 }

@@ -10,41 +10,41 @@ import org.steelworks.text.chat.template.value.Tuple;
 
 /** Parses primary expressions: literals, variables, lists, dicts and parenthesized expressions. */
 final class ValueParser {
-    private final Cursor at;
+    private final Cursor cursor;
     private final ExpressionParser expressions;
-    private boolean asksForTime;
+    private boolean usesTime;
 
-    ValueParser(Cursor at, ExpressionParser expressions) {
-        this.at = at;
+    ValueParser(Cursor cursor, ExpressionParser expressions) {
+        this.cursor = cursor;
         this.expressions = expressions;
     }
 
     /** Whether {@code strftime_now} has been referenced so far. */
-    boolean asksForTime() {
-        return asksForTime;
+    boolean usesTime() {
+        return usesTime;
     }
 
     Expression read() {
-        Token token = at.token();
+        Token token = cursor.token();
         return switch (token.kind()) {
             case STRING -> text();
-            case INTEGER -> constant(at.integer());
-            case DECIMAL -> constant(Double.valueOf(at.take().text()));
-            case NAME -> name(at.take().text());
+            case INTEGER -> constant(cursor.integer());
+            case DECIMAL -> constant(Double.valueOf(cursor.take().text()));
+            case NAME -> name(cursor.take().text());
             case SIGN -> {
-                if (at.takesSign("(")) {
-                    yield bracketed();
+                if (cursor.acceptSymbol("(")) {
+                    yield parenthesized();
                 }
-                if (at.takesSign("[")) {
+                if (cursor.acceptSymbol("[")) {
                     List<Expression> values = list("]");
                     yield scope -> all(values, scope);
                 }
-                if (at.takesSign("{")) {
+                if (cursor.acceptSymbol("{")) {
                     yield map();
                 }
-                throw at.unexpected("a value");
+                throw cursor.unexpected("a value");
             }
-            default -> throw at.unexpected("a value");
+            default -> throw cursor.unexpected("a value");
         };
     }
 
@@ -55,14 +55,14 @@ final class ValueParser {
     /** Parses adjacent string literals and concatenates them. */
     private Expression text() {
         StringBuilder text = new StringBuilder();
-        while (at.token().kind() == Kind.STRING) {
-            text.append(at.take().text());
+        while (cursor.token().kind() == Kind.STRING) {
+            text.append(cursor.take().text());
         }
         return constant(MarkedText.of(text.toString()));
     }
 
     Expression name(String name) {
-        asksForTime |= name.equals(Functions.TIME);
+        usesTime |= name.equals(Functions.TIME);
         return switch (name) {
             case "true", "True" -> constant(true);
             case "false", "False" -> constant(false);
@@ -71,21 +71,21 @@ final class ValueParser {
         };
     }
 
-    private Expression bracketed() {
-        if (at.takesSign(")")) {
+    private Expression parenthesized() {
+        if (cursor.acceptSymbol(")")) {
             return constant(new Tuple(List.of()));
         }
-        Expression value = expressions.several();
-        at.mustSign(")");
+        Expression value = expressions.tupleOrExpression();
+        cursor.expectSymbol(")");
         return value;
     }
 
     private List<Expression> list(String end) {
         List<Expression> values = new ArrayList<>();
-        while (!at.takesSign(end)) {
-            values.add(expressions.one());
-            if (!at.isSign(end)) {
-                at.mustSign(",");
+        while (!cursor.acceptSymbol(end)) {
+            values.add(expressions.expression());
+            if (!cursor.isSymbol(end)) {
+                cursor.expectSymbol(",");
             }
         }
         return values;
@@ -94,20 +94,20 @@ final class ValueParser {
     private Expression map() {
         List<Expression> keys = new ArrayList<>();
         List<Expression> values = new ArrayList<>();
-        while (!at.takesSign("}")) {
-            keys.add(expressions.one());
-            at.mustSign(":");
-            values.add(expressions.one());
-            if (!at.isSign("}")) {
-                at.mustSign(",");
+        while (!cursor.acceptSymbol("}")) {
+            keys.add(expressions.expression());
+            cursor.expectSymbol(":");
+            values.add(expressions.expression());
+            if (!cursor.isSymbol("}")) {
+                cursor.expectSymbol(",");
             }
         }
         return scope -> {
             Map<Object, Object> map = new LinkedHashMap<>();
             for (int i = 0; i < keys.size(); i++) {
                 map.put(
-                        Access.key(scope.run(), keys.get(i).in(scope)),
-                        values.get(i).in(scope));
+                        Access.key(scope.run(), keys.get(i).evaluate(scope)),
+                        values.get(i).evaluate(scope));
             }
             return map;
         };
@@ -116,7 +116,7 @@ final class ValueParser {
     static List<Object> all(List<Expression> parts, Scope scope) {
         scope.run().spend(parts.size());
         List<Object> values = new ArrayList<>(parts.size());
-        parts.forEach(part -> values.add(part.in(scope)));
+        parts.forEach(part -> values.add(part.evaluate(scope)));
         return values;
     }
 }

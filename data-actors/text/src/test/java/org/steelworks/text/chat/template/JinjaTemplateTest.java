@@ -25,43 +25,43 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
 /** The texts of cases.json come from Jinja2 with the settings of transformers: {@code tools/make_chat_cases.py}. */
 class JinjaTemplateTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final LocalDateTime THEN = LocalDateTime.of(2025, 3, 7, 14, 5, 9);
+    private static final LocalDateTime FIXED_TIME = LocalDateTime.of(2025, 3, 7, 14, 5, 9);
 
     @Test
-    void shouldKnowAllConstructsOfChatTemplates() throws IOException {
+    void shouldSupportAllChatTemplateConstructs() throws IOException {
         JsonNode cases = JSON.readTree(getClass().getResource("/chat/cases.json"));
         assertThat(cases.path("constructs")).hasSizeGreaterThan(70);
-        SoftAssertions all = new SoftAssertions();
+        SoftAssertions softly = new SoftAssertions();
         for (JsonNode row : cases.path("constructs")) {
-            check(all, row, values(cases.path("values")));
+            check(softly, row, values(cases.path("values")));
         }
-        all.assertAll();
+        softly.assertAll();
     }
 
     @Test
-    void shouldWriteWholeConversations() throws IOException {
+    void shouldRenderWholeConversations() throws IOException {
         JsonNode cases = JSON.readTree(getClass().getResource("/chat/cases.json"));
         assertThat(cases.path("chats")).hasSize(36);
-        SoftAssertions all = new SoftAssertions();
+        SoftAssertions softly = new SoftAssertions();
         for (JsonNode row : cases.path("chats")) {
             Map<String, Object> values = values(cases.path("given"));
             values.put("messages", JSON.convertValue(row.path("messages"), Object.class));
             values.put(
                     "add_generation_prompt", row.path("add_generation_prompt").asBoolean());
-            check(all, row, values);
+            check(softly, row, values);
         }
-        all.assertAll();
+        softly.assertAll();
     }
 
-    private static void check(SoftAssertions all, JsonNode row, Map<String, Object> values) {
+    private static void check(SoftAssertions softly, JsonNode row, Map<String, Object> values) {
         String template = row.path("template").asText();
         if (row.has("text")) {
-            all.assertThatCode(() -> assertThat(render(template, values))
+            softly.assertThatCode(() -> assertThat(render(template, values))
                             .isEqualTo(row.path("text").asText()))
                     .as(template)
                     .doesNotThrowAnyException();
         } else {
-            all.assertThatThrownBy(() -> render(template, values))
+            softly.assertThatThrownBy(() -> render(template, values))
                     .as(template)
                     .isInstanceOf(RefusedConversation.class)
                     .hasMessageContaining(
@@ -74,7 +74,7 @@ class JinjaTemplateTest {
     }
 
     private static String render(String template, Map<String, Object> values) {
-        return JinjaTemplate.of(template).render(values, THEN).toString();
+        return JinjaTemplate.of(template).render(values, FIXED_TIME).toString();
     }
 
     @ParameterizedTest
@@ -98,10 +98,10 @@ class JinjaTemplateTest {
                 "{{ 'a;line 3 has the sign '",
                 "{# a;line 3 has a comment without end"
             })
-    void shouldNameWhatItDoesNotKnow(String template, String named) {
+    void shouldReportUnsupportedConstructs(String template, String expectedMessage) {
         assertThatThrownBy(() -> render("a\n{# b #}\n" + template + "\n", Map.of()))
                 .isInstanceOf(UnknownConstruct.class)
-                .hasMessage(named);
+                .hasMessage(expectedMessage);
     }
 
     @ParameterizedTest
@@ -117,7 +117,7 @@ class JinjaTemplateTest {
                 "{{ ('a' * 99999).replace('a', 'b' * 99999) }}",
                 "{% macro f() %}{{ f() }}{% endmacro %}{{ f() }}"
             })
-    void shouldComeToAnEnd(String template) {
+    void shouldStopRunawayTemplates(String template) {
         assertThatThrownBy(() -> render(template, Map.of())).isInstanceOf(RefusedConversation.class);
     }
 
@@ -135,7 +135,7 @@ class JinjaTemplateTest {
         "1 ~ 1 * 1 ** - (,)",
         "{% if 1 %},{% endif %}"
     })
-    void shouldRefuseWhatNestsTooDeeply(String begin, String end) {
+    void shouldRejectExcessiveNesting(String begin, String end) {
         for (int depth : List.of(42, 50_000)) {
             String whole = (begin + " ").repeat(depth) + "1" + (end == null ? "" : end).repeat(depth);
             assertThatThrownBy(() -> JinjaTemplate.of(begin.startsWith("{%") ? whole : "{{ " + whole + " }}"))
@@ -146,7 +146,7 @@ class JinjaTemplateTest {
 
     /** The deepest allowed nesting must fit on the stack, whichever operators each level uses. */
     @Test
-    void shouldRunWhatJustDoesNotNestTooDeeply() {
+    void shouldNotOverflowTheStackNearTheNestingLimit() {
         String part = "0 or 1 and 1 == 1 + 0 ~ 1 * 1 | default(";
         String body = "{{ " + part.repeat(36) + "f(1)" + ")".repeat(36) + " }}";
         assertThatThrownBy(() -> render("{% macro f(a) %}" + body + "{% endmacro %}" + body, Map.of()))
@@ -176,15 +176,15 @@ class JinjaTemplateTest {
     }
 
     @Test
-    void shouldKnowWhatMessagesBrought() {
-        MarkedText written = JinjaTemplate.of(
+    void shouldTrackMessageTextThroughOperations() {
+        MarkedText rendered = JinjaTemplate.of(
                         "<{{ ('a' + m.strip() ~ 'b')[1:] | replace('l', 'L') | upper | tojson }}>")
-                .render(Map.of("m", MarkedText.ofMessage("  he\"l  ")), THEN);
+                .render(Map.of("m", MarkedText.ofMessage("  he\"l  ")), FIXED_TIME);
 
-        assertThat(written).hasToString("<\"HE\\\"LB\">");
+        assertThat(rendered).hasToString("<\"HE\\\"LB\">");
         StringBuilder marks = new StringBuilder();
-        for (int i = 0; i < written.toString().length(); i++) {
-            marks.append(written.hasMessage(i, i + 1) ? 'm' : '.');
+        for (int i = 0; i < rendered.toString().length(); i++) {
+            marks.append(rendered.hasMessage(i, i + 1) ? 'm' : '.');
         }
         // The L comes from the template's replacement string, so it is not marked as message text.
         assertThat(marks).hasToString("..mmmm....");

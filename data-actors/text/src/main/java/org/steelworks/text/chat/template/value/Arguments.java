@@ -8,32 +8,32 @@ import java.util.Map;
 import java.util.Set;
 
 /** The positional and keyword arguments of a call. */
-public record Arguments(List<Object> placed, Map<String, Object> named) {
+public record Arguments(List<Object> positional, Map<String, Object> named) {
     public static final Arguments NONE = new Arguments(List.of(), Map.of());
 
     /** Binds the arguments to a function's parameters. Missing ones are {@link Undefined#ARGUMENT}. */
     public Object[] of(Run run, String function, String... parameters) {
         Object[] values = new Object[parameters.length];
         Arrays.fill(values, Undefined.ARGUMENT);
-        if (placed.size() > parameters.length) {
-            throw run.failure(function + " is given " + placed.size() + " values and takes " + parameters.length);
+        if (positional.size() > parameters.length) {
+            throw run.failure(function + " is given " + positional.size() + " values and takes " + parameters.length);
         }
-        Set<String> others = new HashSet<>(named.keySet());
+        Set<String> unusedKeywords = new HashSet<>(named.keySet());
         for (int i = 0; i < parameters.length; i++) {
-            if (i < placed.size()) {
-                values[i] = placed.get(i);
-            } else if (others.remove(parameters[i])) {
+            if (i < positional.size()) {
+                values[i] = positional.get(i);
+            } else if (unusedKeywords.remove(parameters[i])) {
                 values[i] = named.get(parameters[i]);
             }
         }
-        if (!others.isEmpty()) {
-            throw run.failure(function + " is given " + others + ", which it does not take");
+        if (!unusedKeywords.isEmpty()) {
+            throw run.failure(function + " is given " + unusedKeywords + ", which it does not take");
         }
         return values;
     }
 
     /** Drops the leading positional arguments, such as the filter name that is passed to {@code map}. */
     public Arguments from(int first) {
-        return new Arguments(new ArrayList<>(placed.subList(first, placed.size())), named);
+        return new Arguments(new ArrayList<>(positional.subList(first, positional.size())), named);
     }
 }

@@ -8,35 +8,35 @@ import java.util.List;
 public final class Arithmetic {
     private Arithmetic() {}
 
-    public static Object of(Run run, String sign, Object left, Object right) {
+    public static Object of(Run run, String operator, Object left, Object right) {
         if (left instanceof Undefined || right instanceof Undefined) {
-            throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).why());
+            throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).reason());
         }
         if (left instanceof BigInteger || right instanceof BigInteger) {
             throw run.failure("it computes with an integer of more than 64 bits");
         }
         if (isNumber(left) && isNumber(right)) {
-            return numbers(run, sign, left, right);
+            return numbers(run, operator, left, right);
         }
-        if (sign.equals("+") && left instanceof MarkedText a && right instanceof MarkedText b) {
+        if (operator.equals("+") && left instanceof MarkedText a && right instanceof MarkedText b) {
             return new TextBuilder(run).add(a).add(b).build();
         }
-        if (sign.equals("+") && left instanceof List<?> a && right instanceof List<?> b) {
+        if (operator.equals("+") && left instanceof List<?> a && right instanceof List<?> b) {
             run.spend(a.size() + (long) b.size());
-            List<Object> both = new ArrayList<>(a);
-            both.addAll(b);
-            return both;
+            List<Object> concatenated = new ArrayList<>(a);
+            concatenated.addAll(b);
+            return concatenated;
         }
-        if (sign.equals("*") && isWhole(right)) {
-            return repeated(run, left, whole(right));
+        if (operator.equals("*") && isInteger(right)) {
+            return repeated(run, left, toLong(right));
         }
-        if (sign.equals("*") && isWhole(left)) {
-            return repeated(run, right, whole(left));
+        if (operator.equals("*") && isInteger(left)) {
+            return repeated(run, right, toLong(left));
         }
-        if (sign.equals("%") && left instanceof MarkedText) {
-            throw run.unknown("string formatting with %");
+        if (operator.equals("%") && left instanceof MarkedText) {
+            throw run.unsupported("string formatting with %");
         }
-        throw run.failure("it computes " + Values.type(left) + " " + sign + " " + Values.type(right));
+        throw run.failure("it computes " + Values.type(left) + " " + operator + " " + Values.type(right));
     }
 
     private static Object repeated(Run run, Object value, long times) {
@@ -59,39 +59,39 @@ public final class Arithmetic {
         return all;
     }
 
-    private static Object numbers(Run run, String sign, Object left, Object right) {
+    private static Object numbers(Run run, String operator, Object left, Object right) {
         try {
-            if (sign.equals("/") || !isWhole(left) || !isWhole(right)) {
-                return decimals(run, sign, decimal(left), decimal(right));
+            if (operator.equals("/") || !isInteger(left) || !isInteger(right)) {
+                return decimals(run, operator, toDouble(left), toDouble(right));
             }
-            long a = whole(left);
-            long b = whole(right);
-            return switch (sign) {
+            long a = toLong(left);
+            long b = toLong(right);
+            return switch (operator) {
                 case "+" -> Math.addExact(a, b);
                 case "-" -> Math.subtractExact(a, b);
                 case "*" -> Math.multiplyExact(a, b);
                 case "//" -> Math.floorDiv(a, b);
                 case "%" -> Math.floorMod(a, b);
-                default -> throw run.unknown("a power");
+                default -> throw run.unsupported("a power");
             };
         } catch (ArithmeticException e) {
             throw run.failure(
-                    "it computes " + left + " " + sign + " " + right + ", which has no result or a very large one");
+                    "it computes " + left + " " + operator + " " + right + ", which has no result or a very large one");
         }
     }
 
-    private static double decimals(Run run, String sign, double a, double b) {
-        if (b == 0 && "//%".contains(sign)) {
+    private static double decimals(Run run, String operator, double a, double b) {
+        if (b == 0 && "//%".contains(operator)) {
             throw new ArithmeticException();
         }
-        return switch (sign) {
+        return switch (operator) {
             case "+" -> a + b;
             case "-" -> a - b;
             case "*" -> a * b;
             case "/" -> a / b;
             case "//" -> Math.floor(a / b);
             case "%" -> a - b * Math.floor(a / b);
-            default -> throw run.unknown("a power");
+            default -> throw run.unsupported("a power");
         };
     }
 
@@ -99,19 +99,19 @@ public final class Arithmetic {
         return value instanceof Number || value instanceof Boolean;
     }
 
-    private static boolean isWhole(Object value) {
+    private static boolean isInteger(Object value) {
         return value instanceof Long || value instanceof Boolean;
     }
 
-    public static long whole(Object value) {
-        return value instanceof Boolean truth ? truth ? 1 : 0 : (Long) value;
+    public static long toLong(Object value) {
+        return value instanceof Boolean flag ? flag ? 1 : 0 : (Long) value;
     }
 
     public static BigInteger integer(Object value) {
-        return value instanceof BigInteger large ? large : BigInteger.valueOf(whole(value));
+        return value instanceof BigInteger large ? large : BigInteger.valueOf(toLong(value));
     }
 
-    public static double decimal(Object value) {
-        return value instanceof Number number ? number.doubleValue() : whole(value);
+    public static double toDouble(Object value) {
+        return value instanceof Number number ? number.doubleValue() : toLong(value);
     }
 }

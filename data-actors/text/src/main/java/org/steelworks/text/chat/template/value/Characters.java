@@ -6,25 +6,25 @@ import java.util.AbstractList;
 final class Characters extends AbstractList<Object> {
     private final MarkedText text;
     /** The start offset of each code point, followed by the end offset. Null if there are no surrogate pairs. */
-    private final int[] places;
+    private final int[] offsets;
 
     Characters(MarkedText text) {
         this.text = text;
         int size = text.size();
-        places = size == text.length() ? null : new int[size + 1];
-        for (int i = 0, at = 0; places != null && i < size; i++) {
+        offsets = size == text.length() ? null : new int[size + 1];
+        for (int i = 0, at = 0; offsets != null && i < size; i++) {
             at = text.toString().offsetByCodePoints(at, 1);
-            places[i + 1] = at;
+            offsets[i + 1] = at;
         }
     }
 
     @Override
     public Object get(int index) {
-        return places == null ? text.cut(index, index + 1) : text.cut(places[index], places[index + 1]);
+        return offsets == null ? text.substring(index, index + 1) : text.substring(offsets[index], offsets[index + 1]);
     }
 
     @Override
     public int size() {
-        return places == null ? text.length() : places.length - 1;
+        return offsets == null ? text.length() : offsets.length - 1;
     }
 }

@@ -76,13 +76,13 @@ public final class MarkedText {
     }
 
     /** Returns the range {@code [from, to)} with its marks. */
-    public MarkedText cut(int from, int to) {
+    public MarkedText substring(int from, int to) {
         return new MarkedText(text.substring(from, to), marks.substring(from, to));
     }
 
     /** The text from a position to its end. */
     public MarkedText from(int start) {
-        return cut(start, length());
+        return substring(start, length());
     }
 
     /** This text followed by another. */
@@ -96,8 +96,8 @@ public final class MarkedText {
     }
 
     /** The UTF-16 offset of the code point with this index. */
-    public int place(int character) {
-        return text.offsetByCodePoints(0, character);
+    public int offsetOf(int codePointIndex) {
+        return text.offsetByCodePoints(0, codePointIndex);
     }
 
     @Override

@@ -14,8 +14,8 @@ public final class TextBuilder {
         return add(piece.toString(), piece.marks());
     }
 
-    public TextBuilder add(String ofTemplate) {
-        return add(MarkedText.of(ofTemplate));
+    public TextBuilder add(String templateText) {
+        return add(MarkedText.of(templateText));
     }
 
     /** Appends the replacement for one character of another text, with that character's mark. */
@@ -23,10 +23,10 @@ public final class TextBuilder {
         return add(replacement, replaced.marks().substring(at, at + 1).repeat(replacement.length()));
     }
 
-    private TextBuilder add(String piece, String itsMarks) {
+    private TextBuilder add(String piece, String pieceMarks) {
         run.spend(piece.length());
         text.append(piece);
-        marks.append(itsMarks);
+        marks.append(pieceMarks);
         return this;
     }
 

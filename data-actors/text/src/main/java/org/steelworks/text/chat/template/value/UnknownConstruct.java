@@ -5,7 +5,7 @@ package org.steelworks.text.chat.template.value;
  * line.
  */
 public final class UnknownConstruct extends IllegalArgumentException {
-    public UnknownConstruct(int line, String what) {
-        super("line " + line + " has " + what);
+    public UnknownConstruct(int line, String construct) {
+        super("line " + line + " has " + construct);
     }
 }

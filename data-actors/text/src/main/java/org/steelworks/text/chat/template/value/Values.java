@@ -14,8 +14,8 @@ public final class Values {
     private Values() {}
 
     public static boolean isTrue(Object value) {
-        if (value instanceof Boolean truth) {
-            return truth;
+        if (value instanceof Boolean flag) {
+            return flag;
         }
         if (value instanceof MarkedText text) {
             return text.length() > 0;
@@ -63,25 +63,25 @@ public final class Values {
         if (value instanceof MarkedText text) {
             return text;
         }
-        throw wrong(run, value, "a text");
+        throw typeError(run, value, "a text");
     }
 
     /** Converts an integer or boolean to an int, clamped to the int range. */
-    public static int count(Run run, Object value) {
-        if (value instanceof Boolean truth) {
-            return truth ? 1 : 0;
+    public static int toInt(Run run, Object value) {
+        if (value instanceof Boolean flag) {
+            return flag ? 1 : 0;
         }
         if (value instanceof Long number) {
             return (int) Math.max(Integer.MIN_VALUE, Math.min(Integer.MAX_VALUE, number));
         }
-        throw wrong(run, value, "a whole number");
+        throw typeError(run, value, "a whole number");
     }
 
-    private static RefusedConversation wrong(Run run, Object value, String awaited) {
+    private static RefusedConversation typeError(Run run, Object value, String expected) {
         return run.failure(
                 value instanceof Undefined missing
-                        ? missing.why()
-                        : type(value) + " stands where " + awaited + " is needed");
+                        ? missing.reason()
+                        : type(value) + " stands where " + expected + " is needed");
     }
 
     /** The type name of a value, for error messages. */
@@ -102,24 +102,24 @@ public final class Values {
     }
 
     /** Converts a Java value to a template value, recursively. */
-    public static Object of(Object given) {
-        if (given instanceof String text) {
+    public static Object of(Object javaValue) {
+        if (javaValue instanceof String text) {
             return MarkedText.of(text);
         }
-        if (given instanceof Integer number) {
+        if (javaValue instanceof Integer number) {
             return number.longValue();
         }
-        if (given instanceof List<?> list) {
+        if (javaValue instanceof List<?> list) {
             List<Object> values = new ArrayList<>();
             list.forEach(value -> values.add(of(value)));
             return values;
         }
-        if (given instanceof Map<?, ?> map) {
+        if (javaValue instanceof Map<?, ?> map) {
             Map<Object, Object> values = new LinkedHashMap<>();
             map.forEach((key, value) -> values.put(of(key), of(value)));
             return values;
         }
-        return given;
+        return javaValue;
     }
 
     /** The total length of the strings in a value, not counting map keys. */

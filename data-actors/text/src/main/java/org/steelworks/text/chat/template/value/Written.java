@@ -11,9 +11,9 @@ import java.util.Map;
 /** Formats values like Python's {@code str} and {@code repr}. */
 public final class Written {
     /** The nesting limit for lists and maps. Deeper values indicate a bug in the template. */
-    public static final int NESTING = 100;
+    public static final int MAX_NESTING = 100;
 
-    private static final int LAST_WITHOUT_EXPONENT = 16;
+    private static final int MAX_PLAIN_DIGITS = 16;
 
     private Written() {}
 
@@ -32,13 +32,13 @@ public final class Written {
 
     private static void write(Run run, Object value, TextBuilder out, int depth) {
         run.spend(1);
-        if (depth > NESTING) {
-            throw run.failure("it writes a list of more than " + NESTING + " lists within one another");
+        if (depth > MAX_NESTING) {
+            throw run.failure("it writes a list of more than " + MAX_NESTING + " lists within one another");
         }
         if (value == null) {
             out.add("None");
-        } else if (value instanceof Boolean truth) {
-            out.add(truth ? "True" : "False");
+        } else if (value instanceof Boolean flag) {
+            out.add(flag ? "True" : "False");
         } else if (value instanceof Long || value instanceof BigInteger) {
             out.add(value.toString());
         } else if (value instanceof Double number) {
@@ -46,19 +46,19 @@ public final class Written {
         } else if (value instanceof MarkedText text) {
             quoted(text, out);
         } else if (value instanceof Map<?, ?> map) {
-            String between = "{";
+            String separator = "{";
             for (Map.Entry<?, ?> entry : map.entrySet()) {
-                out.add(between);
+                out.add(separator);
                 write(run, entry.getKey(), out, depth + 1);
                 out.add(": ");
                 write(run, entry.getValue(), out, depth + 1);
-                between = ", ";
+                separator = ", ";
             }
             out.add(map.isEmpty() ? "{}" : "}");
         } else if (value instanceof List<?> list) {
             list(run, list, out, depth);
         } else {
-            throw run.unknown("an output of " + Values.type(value));
+            throw run.unsupported("an output of " + Values.type(value));
         }
     }
 
@@ -126,14 +126,14 @@ public final class Written {
         }
         BigDecimal digits = new BigDecimal(value);
         for (int count = 1; count <= 17; count++) {
-            BigDecimal fewer = digits.round(new MathContext(count, RoundingMode.HALF_EVEN));
-            if (fewer.doubleValue() == value) {
-                digits = fewer.stripTrailingZeros();
+            BigDecimal rounded = digits.round(new MathContext(count, RoundingMode.HALF_EVEN));
+            if (rounded.doubleValue() == value) {
+                digits = rounded.stripTrailingZeros();
                 break;
             }
         }
         int exponent = digits.precision() - digits.scale() - 1;
-        if (exponent >= -4 && exponent < LAST_WITHOUT_EXPONENT) {
+        if (exponent >= -4 && exponent < MAX_PLAIN_DIGITS) {
             String plain = digits.toPlainString();
             return plain.indexOf('.') < 0 ? plain + ".0" : plain;
         }
