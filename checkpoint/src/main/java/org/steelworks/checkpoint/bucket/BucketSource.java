@@ -9,7 +9,7 @@ import org.steelworks.core.bucket.Bucket;
 public interface BucketSource {
     /** A callback that reads a borrowed bucket. */
     @FunctionalInterface
-    interface Use {
+    interface StateConsumer {
         /** Reads the three buffers from position to limit. Must not retain them. */
         void with(ByteBuffer weights, ByteBuffer firstMoments, ByteBuffer secondMoments) throws IOException;
     }
@@ -21,5 +21,5 @@ public interface BucketSource {
      *
      * @throws IOException if {@code consumer} throws it, or if the state is no longer available
      */
-    void lend(Bucket bucket, Use consumer) throws IOException;
+    void lend(Bucket bucket, StateConsumer consumer) throws IOException;
 }

@@ -100,12 +100,12 @@ public record CheckpointCatalog(Store store) {
      * Finds the newest checkpoint that the run can resume from and verifies all its checksums. The result's reason
      * lists the skipped checkpoints.
      */
-    public Recovery recover(RecoveryRule.Wanted requirements) throws IOException {
+    public Recovery recover(RecoveryRule.Requirements requirements) throws IOException {
         return recover(requirements, Long.MAX_VALUE);
     }
 
     /** Finds the checkpoint to resume from among steps up to {@code maxStep}, inclusive. */
-    public Recovery recover(RecoveryRule.Wanted requirements, long maxStep) throws IOException {
+    public Recovery recover(RecoveryRule.Requirements requirements, long maxStep) throws IOException {
         return recover(requirements, maxStep, new CheckpointVerdicts());
     }
 
@@ -113,7 +113,8 @@ public record CheckpointCatalog(Store store) {
      * Finds the checkpoint to resume from among steps up to {@code maxStep}, reusing the verification results in
      * {@code verdicts}.
      */
-    public Recovery recover(RecoveryRule.Wanted requirements, long maxStep, CheckpointVerdicts verdicts) throws IOException {
+    public Recovery recover(RecoveryRule.Requirements requirements, long maxStep, CheckpointVerdicts verdicts)
+            throws IOException {
         List<RecoveryRule.Candidate> seen = new ArrayList<>();
         for (long step : publishedSteps().headSet(maxStep, true).descendingSet()) {
             Listing listing = inspect(step);

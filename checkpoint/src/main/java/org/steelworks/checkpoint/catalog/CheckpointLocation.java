@@ -36,7 +36,7 @@ public final class CheckpointLocation {
      *
      * @param chapter the chapter that contains the step
      */
-    public record Whole(long step, long chapter) {}
+    public record CompleteCheckpoint(long step, long chapter) {}
 
     private CheckpointLocation() {}
 
@@ -73,9 +73,9 @@ public final class CheckpointLocation {
      *
      * @param run the run's folder
      */
-    public static List<Whole> completeCheckpoints(Path run) throws IOException {
+    public static List<CompleteCheckpoint> completeCheckpoints(Path run) throws IOException {
         List<Chapter> chapters = chapters(run);
-        List<Whole> completeCheckpoints = new ArrayList<>();
+        List<CompleteCheckpoint> completeCheckpoints = new ArrayList<>();
         for (CheckpointCatalog.Listing listing : catalog(run).list()) {
             if (listing.complete()
                     && !CheckpointPublisher.superseded(
@@ -85,7 +85,7 @@ public final class CheckpointLocation {
                         .mapToLong(Chapter::number)
                         .max()
                         .orElse(1);
-                completeCheckpoints.add(new Whole(listing.step(), chapter));
+                completeCheckpoints.add(new CompleteCheckpoint(listing.step(), chapter));
             }
         }
         return completeCheckpoints;
@@ -135,7 +135,8 @@ public final class CheckpointLocation {
             if (fault == null
                     && CheckpointPublisher.superseded(
                             listing.checkpoint().manifest().facts(), currentChapter)) {
-                fault = "chapter " + currentChapter.number() + " began after step " + currentChapter.step() + " and superseded it";
+                fault = "chapter " + currentChapter.number() + " began after step " + currentChapter.step()
+                        + " and superseded it";
             }
             if (fault == null) {
                 return new Found(listing.checkpoint(), skipped);

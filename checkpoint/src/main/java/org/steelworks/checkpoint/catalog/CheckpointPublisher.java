@@ -195,12 +195,12 @@ public final class CheckpointPublisher {
 
     private static void requireSame(CheckpointFolder old, Manifest manifest) {
         CheckpointFacts existingFacts = old.manifest().facts();
-        boolean same =
-                existingFacts.equals(manifest.facts()) && checksums(old.manifest()).equals(checksums(manifest));
+        boolean same = existingFacts.equals(manifest.facts())
+                && checksums(old.manifest()).equals(checksums(manifest));
         if (!same) {
-            throw new FormatException(
-                    old.name() + " holds another valid checkpoint (recipe " + existingFacts.recipeDigest() + ", this run is "
-                            + manifest.facts().recipeDigest() + "): move it away or set another checkpoint.dir");
+            throw new FormatException(old.name() + " holds another valid checkpoint (recipe "
+                    + existingFacts.recipeDigest() + ", this run is "
+                    + manifest.facts().recipeDigest() + "): move it away or set another checkpoint.dir");
         }
     }
 

@@ -46,10 +46,10 @@ public record BucketEntry(Bucket bucket, String file, List<Long> positions, List
 
     /** Returns the header of a bucket file that holds these buckets in this order. */
     public static SafetensorsHeader layout(List<Bucket> buckets) {
-        List<SafetensorsHeader.Declared> tensors = new ArrayList<>();
+        List<SafetensorsHeader.TensorSpec> tensors = new ArrayList<>();
         for (Bucket bucket : buckets) {
             for (StatePart part : StatePart.values()) {
-                tensors.add(new SafetensorsHeader.Declared(
+                tensors.add(new SafetensorsHeader.TensorSpec(
                         part.tensorName(bucket.ordinal()), ElementType.F32, Shape.of(bucket.length())));
             }
         }

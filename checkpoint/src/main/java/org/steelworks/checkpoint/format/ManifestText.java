@@ -53,9 +53,11 @@ public final class ManifestText {
             throw new FormatException(location + ": does not end in its checksum: truncated or damaged");
         }
         String storedChecksum = tail.substring(CHECKSUM_PREFIX.length(), CHECKSUM_PREFIX.length() + 32);
-        String actualChecksum = Digest128.of(ByteBuffer.wrap(bytes, 0, bodyLength)).hex();
+        String actualChecksum =
+                Digest128.of(ByteBuffer.wrap(bytes, 0, bodyLength)).hex();
         if (!actualChecksum.equals(storedChecksum)) {
-            throw new FormatException(location + ": checksum is " + actualChecksum + ", the file says " + storedChecksum + ": damaged");
+            throw new FormatException(
+                    location + ": checksum is " + actualChecksum + ", the file says " + storedChecksum + ": damaged");
         }
         try {
             return manifest(CanonicalJson.read(new String(bytes, StandardCharsets.UTF_8), location), location);
@@ -102,7 +104,8 @@ public final class ManifestText {
     private static LoraSpec lora(JsonNode lora) {
         List<String> targets = new ArrayList<>();
         required(lora, "targets").forEach(target -> targets.add(target.asText()));
-        return new LoraSpec(nonNegativeInt(lora, "rank"), required(lora, "alpha").asDouble(), targets);
+        return new LoraSpec(
+                nonNegativeInt(lora, "rank"), required(lora, "alpha").asDouble(), targets);
     }
 
     private static void field(StringBuilder text, String key, JsonNode value) {
@@ -180,8 +183,11 @@ public final class ManifestText {
         }
         List<Digest128> checksums = new ArrayList<>();
         required(row, "xxh3").forEach(hex -> checksums.add(Digest128.parse(hex.asText())));
-        Bucket bucket =
-                new Bucket(nonNegativeInt(row, "ordinal"), nonNegativeInt(row, "vector"), nonNegativeLong(row, "offset"), nonNegativeInt(row, "length"));
+        Bucket bucket = new Bucket(
+                nonNegativeInt(row, "ordinal"),
+                nonNegativeInt(row, "vector"),
+                nonNegativeLong(row, "offset"),
+                nonNegativeInt(row, "length"));
         return new BucketEntry(bucket, text(row, "file"), positions, checksums);
     }
 

@@ -32,7 +32,7 @@ public final class SafetensorsHeader {
     private static final String METADATA = "__metadata__";
 
     /** A tensor to be written. */
-    public record Declared(String name, ElementType type, Shape shape) {
+    public record TensorSpec(String name, ElementType type, Shape shape) {
         /** Size of the data. */
         public long bytes() {
             return Math.multiplyExact(shape.elements(), (long) type.bytes());
@@ -70,19 +70,19 @@ public final class SafetensorsHeader {
     }
 
     /** Lays tensors out by element size, widest first so that each is aligned, then by name in code point order. */
-    public static SafetensorsHeader sorted(List<Declared> tensors) {
-        List<Declared> order = new ArrayList<>(tensors);
-        order.sort(Comparator.<Declared>comparingInt(d -> -d.type().bytes())
-                .thenComparing(Declared::name, SafetensorsHeader::byCodePoint));
+    public static SafetensorsHeader sorted(List<TensorSpec> tensors) {
+        List<TensorSpec> order = new ArrayList<>(tensors);
+        order.sort(Comparator.<TensorSpec>comparingInt(d -> -d.type().bytes())
+                .thenComparing(TensorSpec::name, SafetensorsHeader::byCodePoint));
         return inOrder(order);
     }
 
     /** Lays tensors out in the given order, for streaming writers. */
-    public static SafetensorsHeader inOrder(List<Declared> tensors) {
+    public static SafetensorsHeader inOrder(List<TensorSpec> tensors) {
         List<Entry> entries = new ArrayList<>();
         Set<String> names = new HashSet<>();
         long offset = 0;
-        for (Declared tensor : tensors) {
+        for (TensorSpec tensor : tensors) {
             if (!names.add(tensor.name()) || tensor.name().equals(METADATA)) {
                 throw new IllegalArgumentException("tensor name '" + tensor.name() + "' is taken");
             }
@@ -139,8 +139,8 @@ public final class SafetensorsHeader {
         long length = lengthPrefix.duplicate().order(ByteOrder.LITTLE_ENDIAN).getLong();
         if (length < 2 || length > MAX_JSON_BYTES || length > fileBytes - LENGTH_BYTES) {
             throw new FormatException(
-                    location + ": header length " + Long.toUnsignedString(length) + " does not fit a file of " + fileBytes
-                            + " bytes: not a safetensors file, or truncated; copy it again");
+                    location + ": header length " + Long.toUnsignedString(length) + " does not fit a file of "
+                            + fileBytes + " bytes: not a safetensors file, or truncated; copy it again");
         }
         return (int) length;
     }
@@ -216,14 +216,14 @@ public final class SafetensorsHeader {
         long offset = 0;
         for (Entry entry : entries) {
             if (entry.begin() != offset) {
-                throw new FormatException(location + ": tensor " + entry.name() + " begins at data byte " + entry.begin()
-                        + ", expected " + offset + ": tensors overlap or leave a hole");
+                throw new FormatException(location + ": tensor " + entry.name() + " begins at data byte "
+                        + entry.begin() + ", expected " + offset + ": tensors overlap or leave a hole");
             }
             offset = entry.end();
         }
         if (offset != dataBytes) {
-            throw new FormatException(location + ": tensors need " + offset + " bytes of data, the file has " + dataBytes
-                    + ": truncated or damaged; copy it again");
+            throw new FormatException(location + ": tensors need " + offset + " bytes of data, the file has "
+                    + dataBytes + ": truncated or damaged; copy it again");
         }
     }
 

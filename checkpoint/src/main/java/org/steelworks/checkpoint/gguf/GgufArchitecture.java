@@ -56,8 +56,8 @@ public final class GgufArchitecture {
 
     private static void refuseIf(boolean unsupported, String feature) {
         if (unsupported) {
-            throw new FormatException("the model cannot be exported as GGUF because llama.cpp does not support " + feature
-                    + ": export it without --format gguf, and run it with steel serve or transformers");
+            throw new FormatException("the model cannot be exported as GGUF because llama.cpp does not support "
+                    + feature + ": export it without --format gguf, and run it with steel serve or transformers");
         }
     }
 

@@ -55,7 +55,8 @@ public record GgufExport(
     }
 
     private long write(List<GgufTensor> tensors, Store store, String name) throws IOException {
-        int maxChunkElements = tensors.stream().mapToInt(GgufTensor::chunkElements).max().orElseThrow();
+        int maxChunkElements =
+                tensors.stream().mapToInt(GgufTensor::chunkElements).max().orElseThrow();
         ByteBuffer fp32Chunk = buffer(maxChunkElements);
         ByteBuffer encoded = buffer(maxChunkElements);
         try (Store.Output out = store.create(name)) {

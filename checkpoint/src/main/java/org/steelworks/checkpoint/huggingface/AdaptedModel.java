@@ -121,7 +121,8 @@ public final class AdaptedModel implements WeightSource, Closeable {
 
     /** The message for a base model that cannot be loaded, such as a quantized one. */
     public static String unusableBase(String adapter, String cause, String hint) {
-        return "the base model of the adapter " + adapter + " cannot be used (" + cause + "): give another base " + hint;
+        return "the base model of the adapter " + adapter + " cannot be used (" + cause + "): give another base "
+                + hint;
     }
 
     private static boolean isModel(Path folder) {

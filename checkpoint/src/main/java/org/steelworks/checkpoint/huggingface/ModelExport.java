@@ -132,7 +132,8 @@ public final class ModelExport {
             smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
         }
         String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
-        smallFiles.put("README.md", settings.card().adapterText(spec, lora, baseName).getBytes(StandardCharsets.UTF_8));
+        smallFiles.put(
+                "README.md", settings.card().adapterText(spec, lora, baseName).getBytes(StandardCharsets.UTF_8));
         smallFiles.putAll(settings.card().licenceFor(spec).files());
         List<ExportFile> files =
                 new ArrayList<>(List.of(PeftWeights.write(table, model.adapter(), ElementType.of(settings.dtype()))));
@@ -228,8 +229,8 @@ public final class ModelExport {
 
     private ShardPlan plan(ParameterTable table) {
         ElementType type = ElementType.of(settings.dtype());
-        List<SafetensorsHeader.Declared> tensors = table.parameters().stream()
-                .map(parameter -> new SafetensorsHeader.Declared(parameter.name(), type, parameter.shape()))
+        List<SafetensorsHeader.TensorSpec> tensors = table.parameters().stream()
+                .map(parameter -> new SafetensorsHeader.TensorSpec(parameter.name(), type, parameter.shape()))
                 .toList();
         return ShardPlan.of(tensors, settings.shardBytes());
     }
@@ -256,7 +257,7 @@ public final class ModelExport {
                     folder + ": config.json reads back as " + read + ", but it was written as " + written);
         }
         ElementType type = ElementType.of(settings.dtype());
-        Pieces chunks = new Pieces(type);
+        Chunks chunks = new Chunks(type);
         ByteBuffer stored = ByteBuffer.allocateDirect(CHUNK_ELEMENTS * type.bytes());
         try (ModelImport model = ModelImport.open(folder)) {
             for (Parameter parameter : model.table().parameters()) {
@@ -274,8 +275,8 @@ public final class ModelExport {
     }
 
     /** Iterates over a parameter in chunks converted to the export type. */
-    private static final class Pieces {
-        private interface Use {
+    private static final class Chunks {
+        private interface ChunkConsumer {
             void with(long firstElement, ByteBuffer bytes) throws IOException;
         }
 
@@ -283,12 +284,12 @@ public final class ModelExport {
         private final ByteBuffer fp32Chunk = buffer(Float.BYTES);
         private final ByteBuffer convertedChunk;
 
-        Pieces(ElementType type) {
+        Chunks(ElementType type) {
             this.type = type;
             this.convertedChunk = buffer(type.bytes());
         }
 
-        void forEach(Parameter parameter, WeightSource weights, Use consumer) throws IOException {
+        void forEach(Parameter parameter, WeightSource weights, ChunkConsumer consumer) throws IOException {
             for (long first = 0; first < parameter.length(); first += CHUNK_ELEMENTS) {
                 int count = (int) Math.min(CHUNK_ELEMENTS, parameter.length() - first);
                 fp32Chunk.clear().limit(count * Float.BYTES);
@@ -308,7 +309,7 @@ public final class ModelExport {
         index.putObject("metadata").put("total_size", plan.totalBytes());
         ObjectNode map = index.putObject("weight_map");
         for (int shard = 0; shard < plan.shards().size(); shard++) {
-            for (SafetensorsHeader.Declared tensor : plan.shards().get(shard)) {
+            for (SafetensorsHeader.TensorSpec tensor : plan.shards().get(shard)) {
                 map.put(tensor.name(), plan.fileName(shard));
             }
         }

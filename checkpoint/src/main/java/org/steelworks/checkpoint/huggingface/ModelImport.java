@@ -44,13 +44,13 @@ public final class ModelImport implements WeightSource, Closeable {
     private static final String EMBEDDING = "model.embed_tokens.weight";
     private static final String HEAD = "lm_head.weight";
 
-    private record Place(SafetensorsReader file, SafetensorsHeader.Entry tensor) {}
+    private record TensorLocation(SafetensorsReader file, SafetensorsHeader.Entry tensor) {}
 
     private final Path folder;
     private final ModelSpec spec;
     private final ParameterTable table;
     private final List<SafetensorsReader> files = new ArrayList<>();
-    private final Map<String, Place> locations = new TreeMap<>();
+    private final Map<String, TensorLocation> locations = new TreeMap<>();
     private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
     private ModelImport(Path folder, ModelSpec spec) {
@@ -124,8 +124,10 @@ public final class ModelImport implements WeightSource, Closeable {
         StringBuilder stamp = new StringBuilder();
         for (SafetensorsReader file : files) {
             BasicFileAttributes attributes = Files.readAttributes(Path.of(file.name()), BasicFileAttributes.class);
-            stamp.append(
-                    List.of(Objects.toString(attributes.fileKey(), file.name()), attributes.size(), attributes.lastModifiedTime()));
+            stamp.append(List.of(
+                    Objects.toString(attributes.fileKey(), file.name()),
+                    attributes.size(),
+                    attributes.lastModifiedTime()));
         }
         return stamp.toString();
     }
@@ -138,7 +140,7 @@ public final class ModelImport implements WeightSource, Closeable {
     @Override
     public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
         out.order(ByteOrder.LITTLE_ENDIAN);
-        Place location = location(parameter);
+        TensorLocation location = location(parameter);
         int width = location.tensor().type().bytes();
         for (long offset = first; out.hasRemaining(); ) {
             int count = Math.min(CHUNK_BYTES / width, out.remaining() / Float.BYTES);
@@ -160,7 +162,7 @@ public final class ModelImport implements WeightSource, Closeable {
 
     /** Fills {@code out} with the stored bytes, without converting them to fp32. */
     void readRaw(Parameter parameter, long firstByte, ByteBuffer out) throws IOException {
-        Place location = location(parameter);
+        TensorLocation location = location(parameter);
         location.file().read(location.tensor(), firstByte, out);
     }
 
@@ -175,8 +177,8 @@ public final class ModelImport implements WeightSource, Closeable {
         return new HostTensor(name, DType.F32, parameter.shape(), bytes.flip());
     }
 
-    private Place location(Parameter parameter) {
-        Place location = locations.get(parameter.name());
+    private TensorLocation location(Parameter parameter) {
+        TensorLocation location = locations.get(parameter.name());
         if (location == null || !location.tensor().shape().equals(parameter.shape())) {
             throw new FormatException(
                     folder + ": tensor " + parameter.name() + " of shape " + parameter.shape() + " is missing");
@@ -236,7 +238,7 @@ public final class ModelImport implements WeightSource, Closeable {
         TreeSet<String> found = new TreeSet<>();
         for (SafetensorsHeader.Entry tensor : file.header().entries()) {
             found.add(tensor.name());
-            if (locations.put(tensor.name(), new Place(file, tensor)) != null) {
+            if (locations.put(tensor.name(), new TensorLocation(file, tensor)) != null) {
                 throw new FormatException(file.name() + ": tensor " + tensor.name() + " is in another file too");
             }
         }
@@ -249,7 +251,7 @@ public final class ModelImport implements WeightSource, Closeable {
     private void check() {
         List<String> errors = new ArrayList<>();
         for (Parameter parameter : table.parameters()) {
-            Place location = locations.get(parameter.name());
+            TensorLocation location = locations.get(parameter.name());
             if (location == null) {
                 errors.add("missing " + parameter.name() + " of shape " + parameter.shape());
             } else if (!location.tensor().shape().equals(parameter.shape())) {
@@ -283,11 +285,11 @@ public final class ModelImport implements WeightSource, Closeable {
     }
 
     private void checkTiedHead() throws IOException {
-        Place head = locations.get(HEAD);
+        TensorLocation head = locations.get(HEAD);
         if (!spec.tied() || head == null) {
             return;
         }
-        Place embedding = locations.get(EMBEDDING);
+        TensorLocation embedding = locations.get(EMBEDDING);
         boolean same = head.tensor().bytes() == embedding.tensor().bytes();
         ByteBuffer other = ByteBuffer.allocateDirect(CHUNK_BYTES);
         for (long offset = 0; same && offset < head.tensor().bytes(); offset += chunk.limit()) {

@@ -58,7 +58,7 @@ final class PeftWeights {
     /** @param table the parameter table of the model with this adapter */
     static ExportFile write(ParameterTable table, LoraAdapter adapter, ElementType type) {
         SafetensorsHeader header = SafetensorsHeader.sorted(table.parameters().stream()
-                .map(parameter -> new SafetensorsHeader.Declared(PREFIX + parameter.name(), type, parameter.shape()))
+                .map(parameter -> new SafetensorsHeader.TensorSpec(PREFIX + parameter.name(), type, parameter.shape()))
                 .toList());
         Map<String, float[]> values = new HashMap<>();
         adapter.modules().forEach((module, matrices) -> {

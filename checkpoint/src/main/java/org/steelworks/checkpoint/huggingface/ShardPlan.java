@@ -11,7 +11,7 @@ import org.steelworks.checkpoint.format.SafetensorsHeader;
  *
  * @param shards the tensors of each file, in order
  */
-record ShardPlan(List<List<SafetensorsHeader.Declared>> shards) {
+record ShardPlan(List<List<SafetensorsHeader.TensorSpec>> shards) {
     static final String SINGLE = "model.safetensors";
     static final String INDEX = "model.safetensors.index.json";
 
@@ -19,13 +19,13 @@ record ShardPlan(List<List<SafetensorsHeader.Declared>> shards) {
         shards = shards.stream().map(List::copyOf).toList();
     }
 
-    static ShardPlan of(List<SafetensorsHeader.Declared> tensors, long limitBytes) {
-        List<SafetensorsHeader.Declared> sorted = new ArrayList<>(tensors);
+    static ShardPlan of(List<SafetensorsHeader.TensorSpec> tensors, long limitBytes) {
+        List<SafetensorsHeader.TensorSpec> sorted = new ArrayList<>(tensors);
         sorted.sort((a, b) -> SafetensorsHeader.byCodePoint(a.name(), b.name()));
-        List<List<SafetensorsHeader.Declared>> shards = new ArrayList<>();
-        List<SafetensorsHeader.Declared> current = new ArrayList<>();
+        List<List<SafetensorsHeader.TensorSpec>> shards = new ArrayList<>();
+        List<SafetensorsHeader.TensorSpec> current = new ArrayList<>();
         long bytes = 0;
-        for (SafetensorsHeader.Declared tensor : sorted) {
+        for (SafetensorsHeader.TensorSpec tensor : sorted) {
             if (!current.isEmpty() && bytes + tensor.bytes() > limitBytes) {
                 shards.add(current);
                 current = new ArrayList<>();
@@ -49,7 +49,7 @@ record ShardPlan(List<List<SafetensorsHeader.Declared>> shards) {
     long totalBytes() {
         return shards.stream()
                 .flatMap(List::stream)
-                .mapToLong(SafetensorsHeader.Declared::bytes)
+                .mapToLong(SafetensorsHeader.TensorSpec::bytes)
                 .sum();
     }
 }

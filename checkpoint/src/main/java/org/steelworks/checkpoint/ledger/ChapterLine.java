@@ -93,15 +93,18 @@ final class ChapterLine {
      *
      * @param bookmarkState the bookmarked state to resume scanning from, or null
      */
-    static Chapter last(Store.Input ledger, String name, RecordPlaces.State bookmarkState) throws IOException {
+    static Chapter last(Store.Input ledger, String name, LedgerIndex.State bookmarkState) throws IOException {
         byte[] prefix = ("{\"" + CHAPTER + "\":").getBytes(StandardCharsets.UTF_8);
         ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
         ByteArrayOutputStream line = new ByteArrayOutputStream();
-        Chapter last =
-                bookmarkState == null ? null : bookmarkState.chapters().get(bookmarkState.chapters().size() - 1);
+        Chapter last = bookmarkState == null
+                ? null
+                : bookmarkState.chapters().get(bookmarkState.chapters().size() - 1);
         long lineNumber = bookmarkState == null ? 1 : bookmarkState.scan().lines() + 1;
         int matched = 0;
-        for (long offset = bookmarkState == null ? 0 : bookmarkState.scan().bytes(); offset < ledger.size(); offset += chunk.limit()) {
+        for (long offset = bookmarkState == null ? 0 : bookmarkState.scan().bytes();
+                offset < ledger.size();
+                offset += chunk.limit()) {
             chunk.clear().limit((int) Math.min(CHUNK_BYTES, ledger.size() - offset));
             ledger.read(offset, chunk);
             chunk.flip();
@@ -110,7 +113,9 @@ final class ChapterLine {
                 if (next == '\n') {
                     if (matched == prefix.length) {
                         last = read(
-                                JsonLinesFile.parse(line.toString(StandardCharsets.UTF_8), name, lineNumber), name, lineNumber);
+                                JsonLinesFile.parse(line.toString(StandardCharsets.UTF_8), name, lineNumber),
+                                name,
+                                lineNumber);
                     }
                     line.reset();
                     matched = 0;
@@ -149,7 +154,8 @@ final class ChapterLine {
                     line.path("fingerprint").isNull() ? null : new Fingerprint(items),
                     line.path("differs").asText());
         } catch (IllegalArgumentException e) {
-            throw new FormatException(name + ", line " + lineNumber + ": " + e.getMessage() + ": the ledger is damaged", e);
+            throw new FormatException(
+                    name + ", line " + lineNumber + ": " + e.getMessage() + ": the ledger is damaged", e);
         }
     }
 }

@@ -90,7 +90,8 @@ final class LineScan {
     void add(ObjectNode object, long endOffset) {
         lines++;
         long lineChapter = object.path(JsonLinesFile.CHAPTER).asLong(chapter);
-        lastStep = Math.max(lineChapter > chapter ? 0 : lastStep, object.path("step").asLong(0));
+        lastStep = Math.max(
+                lineChapter > chapter ? 0 : lastStep, object.path("step").asLong(0));
         chapter = Math.max(chapter, lineChapter);
         visitor.line(lines, validBytes, object);
         validBytes = endOffset;

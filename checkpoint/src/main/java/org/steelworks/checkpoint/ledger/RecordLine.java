@@ -41,7 +41,8 @@ final class RecordLine {
                     requireLong(samples.path(1)),
                     line.has("answers") ? Digest128.parse(line.path("answers").asText()) : null);
         } catch (IllegalArgumentException e) {
-            throw new FormatException(name + ", line " + lineNumber + ": " + e.getMessage() + ": the ledger is damaged", e);
+            throw new FormatException(
+                    name + ", line " + lineNumber + ": " + e.getMessage() + ": the ledger is damaged", e);
         }
     }
 

@@ -37,11 +37,11 @@ public final class StepLedgerFile implements Closeable {
     public record Differs(String reason) implements Answer {}
 
     private final String name;
-    private final RecordPlaces index;
+    private final LedgerIndex index;
     private final JsonLinesFile lines;
     private volatile long durable;
 
-    private StepLedgerFile(String name, RecordPlaces index, JsonLinesFile lines) {
+    private StepLedgerFile(String name, LedgerIndex index, JsonLinesFile lines) {
         this.name = name;
         this.index = index;
         this.lines = lines;
@@ -57,10 +57,10 @@ public final class StepLedgerFile implements Closeable {
      */
     public static StepLedgerFile open(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, FILE);
-        RecordPlaces index = new RecordPlaces(store, path);
+        LedgerIndex index = new LedgerIndex(store, path);
         LineScan scan = new LineScan(store.describe(path), index::addLine);
         Bookmark mark = bookmark(store, folder);
-        mark.read(RecordPlaces.State.class).ifPresent(state -> {
+        mark.read(LedgerIndex.State.class).ifPresent(state -> {
             index.restore(state);
             scan.skipTo(state.scan());
         });

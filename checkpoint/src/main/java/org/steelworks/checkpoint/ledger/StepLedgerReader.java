@@ -20,9 +20,9 @@ import org.steelworks.core.ledger.StepRecord;
 public final class StepLedgerReader implements Closeable {
     private static final int TAIL_BYTES = 1 << 16;
 
-    private final RecordPlaces index;
+    private final LedgerIndex index;
 
-    private StepLedgerReader(RecordPlaces index) {
+    private StepLedgerReader(LedgerIndex index) {
         this.index = index;
     }
 
@@ -40,7 +40,7 @@ public final class StepLedgerReader implements Closeable {
             throw new NoSuchFileException(store.describe(path)
                     + ": there is no such file; specify a run's folder (the --dir of steel train)");
         }
-        RecordPlaces index = new RecordPlaces(store, path);
+        LedgerIndex index = new LedgerIndex(store, path);
         LineScan scan = new LineScan(store.describe(path), index::addLine);
         try (Store.Input in = store.open(path)) {
             scan.read(in);
@@ -88,8 +88,8 @@ public final class StepLedgerReader implements Closeable {
     public static Chapter chapter(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, StepLedgerFile.FILE);
         if (store.exists(path)) {
-            RecordPlaces.State bookmarkState = StepLedgerFile.bookmark(store, folder)
-                    .read(RecordPlaces.State.class)
+            LedgerIndex.State bookmarkState = StepLedgerFile.bookmark(store, folder)
+                    .read(LedgerIndex.State.class)
                     .orElse(null);
             try (Store.Input in = store.open(path)) {
                 Chapter last = ChapterLine.last(in, store.describe(path), bookmarkState);

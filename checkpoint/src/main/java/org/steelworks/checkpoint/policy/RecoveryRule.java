@@ -64,11 +64,11 @@ public final class RecoveryRule {
      *     is accepted with any fingerprint, and earlier ones are rejected
      * @param forced whether to accept another recipe or fingerprint, at the cost of bit-exactness
      */
-    public record Wanted(String recipeDigest, Fingerprint fingerprint, long chapterStartStep, boolean forced) {
+    public record Requirements(String recipeDigest, Fingerprint fingerprint, long chapterStartStep, boolean forced) {
 
         /** Returns the requirements of a run in the given chapter. */
-        public static Wanted of(String recipeDigest, Chapter chapter) {
-            return new Wanted(recipeDigest, chapter.fingerprint(), chapter.step(), false);
+        public static Requirements of(String recipeDigest, Chapter chapter) {
+            return new Requirements(recipeDigest, chapter.fingerprint(), chapter.step(), false);
         }
     }
 
@@ -96,7 +96,7 @@ public final class RecoveryRule {
     private RecoveryRule() {}
 
     /** Chooses among the candidates, which may be in any order. */
-    public static Decision decide(List<Candidate> candidates, Wanted requirements) {
+    public static Decision decide(List<Candidate> candidates, Requirements requirements) {
         List<Candidate> newestFirst = new ArrayList<>(candidates);
         newestFirst.sort(Comparator.comparingLong(Candidate::step).reversed());
         List<Reason> skipped = new ArrayList<>();
@@ -104,8 +104,7 @@ public final class RecoveryRule {
             String unusable = unusable(candidate);
             String mismatch = unusable == null ? mismatch(candidate, requirements) : null;
             if (unusable != null || (mismatch != null && !requirements.forced())) {
-                skipped.add(
-                        ReasonCode.CHECKPOINT_SKIPPED.of(candidate.step(), unusable != null ? unusable : mismatch));
+                skipped.add(ReasonCode.CHECKPOINT_SKIPPED.of(candidate.step(), unusable != null ? unusable : mismatch));
             } else if (candidate.checksums() == Checksums.UNKNOWN) {
                 return new Verify(
                         candidate.step(), withSkipped(ReasonCode.CHECKPOINT_UNCHECKED.of(candidate.step()), skipped));
@@ -114,11 +113,16 @@ public final class RecoveryRule {
                 return new Take(
                         candidate.step(),
                         mismatch == null,
-                        withSkipped(ReasonCode.CHECKPOINT_CHOSEN.of(candidate.step()).with(inexact), skipped));
+                        withSkipped(
+                                ReasonCode.CHECKPOINT_CHOSEN
+                                        .of(candidate.step())
+                                        .with(inexact),
+                                skipped));
             }
         }
         if (requirements.chapterStartStep() > 0) {
-            return new Lost(withSkipped(ReasonCode.CHAPTER_CHECKPOINT_LOST.of(requirements.chapterStartStep()), skipped));
+            return new Lost(
+                    withSkipped(ReasonCode.CHAPTER_CHECKPOINT_LOST.of(requirements.chapterStartStep()), skipped));
         }
         return new StartFresh(
                 candidates.isEmpty()
@@ -137,14 +141,15 @@ public final class RecoveryRule {
         return candidate.checksums() == Checksums.FAIL ? "damaged: " + candidate.checksumFault() : null;
     }
 
-    private static String mismatch(Candidate candidate, Wanted requirements) {
+    private static String mismatch(Candidate candidate, Requirements requirements) {
         if (!candidate.recipeDigest().equals(requirements.recipeDigest())) {
             return "recipe digest " + candidate.recipeDigest() + " is not this run's " + requirements.recipeDigest();
         }
         if (candidate.step() < requirements.chapterStartStep()) {
             return "of an earlier chapter";
         }
-        boolean startsChapter = requirements.chapterStartStep() > 0 && candidate.step() == requirements.chapterStartStep();
+        boolean startsChapter =
+                requirements.chapterStartStep() > 0 && candidate.step() == requirements.chapterStartStep();
         return requirements.fingerprint() == null || startsChapter
                 ? null
                 : requirements.fingerprint().difference(candidate.fingerprint()).orElse(null);

@@ -47,10 +47,11 @@ public final class RetentionRule {
             long valid = published.stream().filter(Published::valid).count();
             return new Decision(List.of(), valid + " valid checkpoints, fewer than the " + keep + " to keep");
         }
-        long untimedLimit =
-                oldestKept(published.stream().filter(checkpoint -> !checkpoint.timed()).toList(), keep);
+        long untimedLimit = oldestKept(
+                published.stream().filter(checkpoint -> !checkpoint.timed()).toList(), keep);
         List<Long> delete = published.stream()
-                .filter(checkpoint -> checkpoint.step() < (checkpoint.timed() ? limit : untimedLimit) && !permanent.test(checkpoint.step()))
+                .filter(checkpoint -> checkpoint.step() < (checkpoint.timed() ? limit : untimedLimit)
+                        && !permanent.test(checkpoint.step()))
                 .map(Published::step)
                 .sorted()
                 .toList();

@@ -21,8 +21,8 @@ import org.steelworks.core.testkit.Faults;
 /** Simulates a power cut at every operation of a save. Either the old or the new checkpoint must survive. */
 class CheckpointCrashTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");
-    private static final RecoveryRule.Wanted WANTED =
-            new RecoveryRule.Wanted(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
+    private static final RecoveryRule.Requirements WANTED =
+            new RecoveryRule.Requirements(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
 
     private static void save(CrashingStore store, long step, int keep) throws IOException {
         List<BucketGroup> groups = SampleState.write(store, step, SampleState.TINY, MEMBERS);

@@ -24,8 +24,8 @@ import org.steelworks.core.testkit.SeedExtension;
 class CheckpointDamageTest {
     private static final int DAMAGES = Integer.getInteger("steel.damages", 3_000);
     private static final int SECTOR = 512;
-    private static final RecoveryRule.Wanted WANTED =
-            new RecoveryRule.Wanted(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
+    private static final RecoveryRule.Requirements WANTED =
+            new RecoveryRule.Requirements(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
 
     @TempDir
     Path folder;

@@ -27,8 +27,8 @@ import org.steelworks.core.bucket.Bucket;
 
 class CheckpointPublisherTest {
     private static final List<String> TWO_MEMBERS = List.of("node-1/w0", "node-1/w1");
-    private static final RecoveryRule.Wanted WANTED =
-            new RecoveryRule.Wanted(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
+    private static final RecoveryRule.Requirements WANTED =
+            new RecoveryRule.Requirements(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
 
     @TempDir
     Path folder;
@@ -174,8 +174,8 @@ class CheckpointPublisherTest {
         save(store, 10, 3, TWO_MEMBERS);
         List<BucketGroup> groups = SampleState.write(store, 10, SampleState.TINY, TWO_MEMBERS);
         CheckpointFacts facts = SampleState.facts(10, SampleState.TINY);
-        CheckpointFacts other =
-                new CheckpointFacts("recipe-b", facts.fingerprint(), 10, 9, facts.dataLedger(), 80, facts.model(), null);
+        CheckpointFacts other = new CheckpointFacts(
+                "recipe-b", facts.fingerprint(), 10, 9, facts.dataLedger(), 80, facts.model(), null);
 
         assertThatThrownBy(() -> new CheckpointPublisher(store, 3).publish(other, groups))
                 .hasMessageContaining("another valid checkpoint")
@@ -199,7 +199,7 @@ class CheckpointPublisherTest {
                 .contains("step 40: damaged: ")
                 .contains("buckets-node-1-w0.safetensors")
                 .contains("step 30: not complete: ");
-        RecoveryRule.Wanted other = new RecoveryRule.Wanted("else", SampleState.FINGERPRINT, 0, false);
+        RecoveryRule.Requirements other = new RecoveryRule.Requirements("else", SampleState.FINGERPRINT, 0, false);
         assertThat(new CheckpointCatalog(store).recover(other).checkpoint()).isNull();
     }
 

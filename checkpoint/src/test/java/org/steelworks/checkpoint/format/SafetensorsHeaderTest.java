@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.tensor.Shape;
 
 class SafetensorsHeaderTest {
-    private static SafetensorsHeader.Declared tensor(String name, ElementType type, long... shape) {
-        return new SafetensorsHeader.Declared(name, type, Shape.of(shape));
+    private static SafetensorsHeader.TensorSpec tensor(String name, ElementType type, long... shape) {
+        return new SafetensorsHeader.TensorSpec(name, type, Shape.of(shape));
     }
 
     @Test

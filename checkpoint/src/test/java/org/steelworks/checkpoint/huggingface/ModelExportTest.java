@@ -238,8 +238,8 @@ class ModelExportTest {
                 }
             };
 
-            assertThatThrownBy(() ->
-                            export(DType.F32, 1 << 20, null).export(source.spec(), unstableSource, folder.resolve("out")))
+            assertThatThrownBy(() -> export(DType.F32, 1 << 20, null)
+                            .export(source.spec(), unstableSource, folder.resolve("out")))
                     .hasMessageContaining("model.norm.weight differs from what was written");
         }
         assertThat(folder.resolve("out")).doesNotExist();

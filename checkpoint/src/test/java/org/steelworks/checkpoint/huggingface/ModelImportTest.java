@@ -195,8 +195,8 @@ class ModelImportTest {
     void shouldRejectIntegerWeights() throws IOException {
         Path model = copy("f32");
         try (ModelImport good = ModelImport.open(model)) {
-            List<SafetensorsHeader.Declared> integers = good.table().parameters().stream()
-                    .map(p -> new SafetensorsHeader.Declared(p.name(), ElementType.I8, p.shape()))
+            List<SafetensorsHeader.TensorSpec> integers = good.table().parameters().stream()
+                    .map(p -> new SafetensorsHeader.TensorSpec(p.name(), ElementType.I8, p.shape()))
                     .toList();
             SafetensorsHeader header = SafetensorsHeader.sorted(integers);
             try (SafetensorsWriter writer =

@@ -9,8 +9,8 @@ import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.core.tensor.Shape;
 
 class ShardPlanTest {
-    private static SafetensorsHeader.Declared tensor(String name, long elements) {
-        return new SafetensorsHeader.Declared(name, ElementType.BF16, Shape.of(elements));
+    private static SafetensorsHeader.TensorSpec tensor(String name, long elements) {
+        return new SafetensorsHeader.TensorSpec(name, ElementType.BF16, Shape.of(elements));
     }
 
     @Test
@@ -18,7 +18,7 @@ class ShardPlanTest {
         ShardPlan plan = ShardPlan.of(List.of(tensor("c", 1), tensor("a", 4), tensor("b", 1), tensor("d", 9)), 10);
 
         assertThat(plan.shards().stream().map(shard -> shard.stream()
-                        .map(SafetensorsHeader.Declared::name)
+                        .map(SafetensorsHeader.TensorSpec::name)
                         .toList()))
                 .containsExactly(List.of("a", "b"), List.of("c"), List.of("d"));
         assertThat(plan.fileName(1)).isEqualTo("model-00002-of-00003.safetensors");

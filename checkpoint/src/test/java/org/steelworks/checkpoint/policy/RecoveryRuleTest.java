@@ -13,8 +13,10 @@ import org.steelworks.core.testkit.Faults;
 @Faults(52)
 class RecoveryRuleTest {
     private static final Fingerprint CURRENT_FINGERPRINT = new Fingerprint(Map.of("isa", "avx512", "threads", "1"));
-    private static final RecoveryRule.Wanted REQUIREMENTS = new RecoveryRule.Wanted("r", CURRENT_FINGERPRINT, 0, false);
-    private static final RecoveryRule.Wanted FORCED = new RecoveryRule.Wanted("r", CURRENT_FINGERPRINT, 0, true);
+    private static final RecoveryRule.Requirements REQUIREMENTS =
+            new RecoveryRule.Requirements("r", CURRENT_FINGERPRINT, 0, false);
+    private static final RecoveryRule.Requirements FORCED =
+            new RecoveryRule.Requirements("r", CURRENT_FINGERPRINT, 0, true);
 
     @Test
     void shouldVerifyTheNewestCheckpointBeforeChoosingIt() {
@@ -61,9 +63,11 @@ class RecoveryRuleTest {
     void shouldAcceptAnyFingerprintIfNoneIsRequired() {
         Candidate elsewhere = Candidate.readable(5, "r", new Fingerprint(Map.of("isa", "neon")))
                 .checked(null);
-        Candidate otherRecipe = Candidate.readable(6, "other", CURRENT_FINGERPRINT).checked(null);
+        Candidate otherRecipe =
+                Candidate.readable(6, "other", CURRENT_FINGERPRINT).checked(null);
 
-        assertThat(RecoveryRule.decide(List.of(elsewhere, otherRecipe), new RecoveryRule.Wanted("r", null, 0, false)))
+        assertThat(RecoveryRule.decide(
+                        List.of(elsewhere, otherRecipe), new RecoveryRule.Requirements("r", null, 0, false)))
                 .isInstanceOfSatisfying(
                         RecoveryRule.Take.class, take -> assertThat(take.step()).isEqualTo(5));
     }
@@ -71,16 +75,19 @@ class RecoveryRuleTest {
     @Test
     void shouldAcceptAChaptersStartingCheckpointButNoEarlierOne() {
         Fingerprint before = new Fingerprint(Map.of("isa", "avx2", "threads", "1"));
-        RecoveryRule.Wanted third = new RecoveryRule.Wanted("r", CURRENT_FINGERPRINT, 20, false);
-        Candidate ofTheFirstChapter = Candidate.readable(10, "r", CURRENT_FINGERPRINT).checked(null);
+        RecoveryRule.Requirements third = new RecoveryRule.Requirements("r", CURRENT_FINGERPRINT, 20, false);
+        Candidate ofTheFirstChapter =
+                Candidate.readable(10, "r", CURRENT_FINGERPRINT).checked(null);
         Candidate opening = Candidate.readable(20, "r", before).checked(null);
         Candidate superseded = Candidate.readable(25, "r", before).checked(null);
-        Candidate inCurrentChapter = Candidate.readable(30, "r", CURRENT_FINGERPRINT).checked(null);
+        Candidate inCurrentChapter =
+                Candidate.readable(30, "r", CURRENT_FINGERPRINT).checked(null);
 
         assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter), third))
                 .isInstanceOfSatisfying(
                         RecoveryRule.Take.class, take -> assertThat(take.step()).isEqualTo(30));
-        assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter.checked("bad")), third))
+        assertThat(RecoveryRule.decide(
+                        List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter.checked("bad")), third))
                 .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
                     assertThat(take.step()).isEqualTo(20);
                     assertThat(take.exact()).isTrue();
@@ -95,7 +102,8 @@ class RecoveryRuleTest {
 
     @Test
     void shouldFlagAForcedCheckpointOfAnotherRecipeAsInexact() {
-        Candidate otherRecipe = Candidate.readable(5, "other", CURRENT_FINGERPRINT).checked(null);
+        Candidate otherRecipe =
+                Candidate.readable(5, "other", CURRENT_FINGERPRINT).checked(null);
 
         assertThat(RecoveryRule.decide(List.of(otherRecipe), FORCED))
                 .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
@@ -108,8 +116,10 @@ class RecoveryRuleTest {
 
     @Test
     void shouldNeverTakeADamagedOneEvenWhenForced() {
-        assertThat(RecoveryRule.decide(List.of(Candidate.readable(5, "r", CURRENT_FINGERPRINT).checked("bad")), FORCED))
+        assertThat(RecoveryRule.decide(
+                        List.of(Candidate.readable(5, "r", CURRENT_FINGERPRINT).checked("bad")), FORCED))
                 .isInstanceOf(RecoveryRule.StartFresh.class);
-        assertThat(RecoveryRule.decide(List.of(), REQUIREMENTS).reason().english()).contains("there is no checkpoint");
+        assertThat(RecoveryRule.decide(List.of(), REQUIREMENTS).reason().english())
+                .contains("there is no checkpoint");
     }
 }

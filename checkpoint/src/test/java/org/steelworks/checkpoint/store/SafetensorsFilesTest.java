@@ -18,7 +18,7 @@ import org.steelworks.core.tensor.Shape;
 
 class SafetensorsFilesTest {
     private static final SafetensorsHeader HEADER =
-            SafetensorsHeader.sorted(List.of(new SafetensorsHeader.Declared("a", ElementType.I32, Shape.of(2))));
+            SafetensorsHeader.sorted(List.of(new SafetensorsHeader.TensorSpec("a", ElementType.I32, Shape.of(2))));
 
     @Test
     void shouldReadAFileOfThePythonPackage() throws IOException, URISyntaxException {

@@ -14,8 +14,8 @@ import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.core.tensor.Shape;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 
 /** Fuzzes the safetensors reader. Each file must either be rejected or have only readable tensors. */
 @ExtendWith(SeedExtension.class)
@@ -28,18 +28,18 @@ class WrongSafetensorsTest implements Fuzzed {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws Exception {
+    public List<MalformedInputs> readers(Path folder) throws Exception {
         DirectoryStore store = new DirectoryStore(folder);
         SafetensorsHeader header = SafetensorsHeader.sorted(List.of(
-                new SafetensorsHeader.Declared("embed", ElementType.F32, Shape.of(3, 4)),
-                new SafetensorsHeader.Declared("scalar", ElementType.I64, Shape.of()),
-                new SafetensorsHeader.Declared("head.中", ElementType.BF16, Shape.of(2, 1, 5))));
+                new SafetensorsHeader.TensorSpec("embed", ElementType.F32, Shape.of(3, 4)),
+                new SafetensorsHeader.TensorSpec("scalar", ElementType.I64, Shape.of()),
+                new SafetensorsHeader.TensorSpec("head.中", ElementType.BF16, Shape.of(2, 1, 5))));
         try (SafetensorsWriter writer = SafetensorsWriter.create(store, "sample", header)) {
             writer.write(ByteBuffer.allocate((int) (header.fileBytes() - header.dataStart())));
             writer.finish();
         }
         byte[] sample = Files.readAllBytes(folder.resolve("sample"));
-        return List.of(new WrongInputs(List.of(sample), FormatException.class, MAX_MEMORY, input -> {
+        return List.of(new MalformedInputs(List.of(sample), FormatException.class, MAX_MEMORY, input -> {
             Files.write(folder.resolve("wrong"), input);
             readAll(store);
         }));

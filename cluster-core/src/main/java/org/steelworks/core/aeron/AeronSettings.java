@@ -131,14 +131,12 @@ public record AeronSettings(
 
     /** Creates an idle strategy whose sleeps grow with the idle time, up to {@link #idleParkNs}. */
     public IdleStrategy idleStrategy() {
-        return new PatientIdle(idleParkNs);
+        return new ProportionalIdleStrategy(idleParkNs);
     }
 
     /** The TCP threads of a worker on a machine with this many CPUs. */
     public int tcpThreadsFor(int cpus) {
-        return tcpThreads > 0
-                ? tcpThreads
-                : Math.max(1, Math.min(DEFAULT_MAX_TCP_THREADS, cpus / CPUS_PER_TCP_THREAD));
+        return tcpThreads > 0 ? tcpThreads : Math.max(1, Math.min(DEFAULT_MAX_TCP_THREADS, cpus / CPUS_PER_TCP_THREAD));
     }
 
     private static int bytes(Config aeron, String key) {

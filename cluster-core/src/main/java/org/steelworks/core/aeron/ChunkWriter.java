@@ -29,19 +29,19 @@ final class ChunkWriter {
     private final PeerId peer;
     private final LinkFaults faults;
     private final DataPlaneCounters counters;
-    private final FrameSeal seal;
+    private final FrameCipher seal;
     private final int sealLength;
     private final FrameEncoder encoder = new FrameEncoder();
     private final BufferClaim claim = new BufferClaim();
     private final Deque<HeldFrame> held = new ArrayDeque<>();
 
     /** @param seal the frame cipher, or null for no encryption */
-    ChunkWriter(PeerId peer, LinkFaults faults, DataPlaneCounters counters, FrameSeal seal) {
+    ChunkWriter(PeerId peer, LinkFaults faults, DataPlaneCounters counters, FrameCipher seal) {
         this.peer = peer;
         this.faults = faults;
         this.counters = counters;
         this.seal = seal;
-        this.sealLength = seal == null ? 0 : FrameSeal.OVERHEAD_BYTES;
+        this.sealLength = seal == null ? 0 : FrameCipher.OVERHEAD_BYTES;
     }
 
     /** A frame delayed by fault injection. */

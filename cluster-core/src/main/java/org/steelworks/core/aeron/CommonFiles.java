@@ -41,7 +41,7 @@ final class CommonFiles {
         this.folder = folder;
     }
 
-    private record Used(Path file, FileChannel channel, FileLock lock, ByteBuffer bytes) implements CommonBuffer {
+    private record Mapping(Path file, FileChannel channel, FileLock lock, ByteBuffer bytes) implements CommonBuffer {
         @Override
         public void close() {
             try (channel) {
@@ -92,7 +92,7 @@ final class CommonFiles {
                     MappedByteBuffer mapped =
                             channel.map(FileChannel.MapMode.READ_ONLY, SharedFiles.HEADER, Math.max(1, bytes));
                     used = true;
-                    return new Used(file, channel, lock, mapped.order(ByteOrder.LITTLE_ENDIAN));
+                    return new Mapping(file, channel, lock, mapped.order(ByteOrder.LITTLE_ENDIAN));
                 }
             } finally {
                 if (!used) {

@@ -38,7 +38,7 @@ public final class DataPlane implements Agent, AutoCloseable {
 
     private boolean closed;
 
-    private DataPlane(DataPlaneContext context, DriverClient client, FrameSeal seal, boolean worker) {
+    private DataPlane(DataPlaneContext context, DriverClient client, FrameCipher seal, boolean worker) {
         this.client = client;
         this.space = new SpaceWatch(context, client.aeron().countersReader());
         List<Subscription> inbox = client.openInbox();
@@ -54,7 +54,8 @@ public final class DataPlane implements Agent, AutoCloseable {
         this.sender = new FrameSender(senderContext, endpoint, context.nanoClock(), worker, tcp);
     }
 
-    private static TcpTransport.Settings tcpSettings(DataPlaneContext context, Endpoint localEndpoint, FrameSeal seal) {
+    private static TcpTransport.Settings tcpSettings(
+            DataPlaneContext context, Endpoint localEndpoint, FrameCipher seal) {
         AeronSettings settings = context.settings();
         return new TcpTransport.Settings(
                 DataPort.listenAddress(localEndpoint.udp(), settings),
@@ -80,7 +81,7 @@ public final class DataPlane implements Agent, AutoCloseable {
 
     private static DataPlane open(DataPlaneContext context, boolean worker) {
         // Create the cipher first: its warm-up is slow enough for a connected client to time out.
-        FrameSeal seal = FrameSeal.of(context.settings().keyFile());
+        FrameCipher seal = FrameCipher.of(context.settings().keyFile());
         DriverClient client = new DriverClient(context);
         try {
             return new DataPlane(context, client, seal, worker);

@@ -69,7 +69,8 @@ final class DriverClient {
         List<Subscription> inbox = new ArrayList<>();
         inbox.add(subscribe("aeron:ipc"));
         if (!context.inbox().udp().isEmpty()) {
-            inbox.add(subscribe("aeron:udp?endpoint=" + listenAddress(context.inbox().udp())));
+            inbox.add(subscribe(
+                    "aeron:udp?endpoint=" + listenAddress(context.inbox().udp())));
         }
         return inbox;
     }

@@ -14,8 +14,8 @@ import org.steelworks.core.frame.FrameDecoder;
 import org.steelworks.core.frame.FrameEncoder;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.frame.PartialItem;
-import org.steelworks.core.frame.PlaceFrame;
 import org.steelworks.core.tcp.TcpSink;
 import org.steelworks.core.tcp.TcpTransport;
 
@@ -45,7 +45,7 @@ final class FrameReceiver {
     private final ControlledFragmentHandler decryptingHandler =
             (buffer, offset, length, header) -> onSealed(buffer, offset, length);
     /** Decrypts frames from other machines. Null without encryption. */
-    private final FrameSeal seal;
+    private final FrameCipher seal;
 
     /** Null if this process does not use TCP. */
     private TcpTransport tcp;
@@ -58,7 +58,7 @@ final class FrameReceiver {
             DataPlaneCounters counters,
             int partialItems,
             SharedReader sharedReader,
-            FrameSeal seal) {
+            FrameCipher seal) {
         this.inbox = inbox;
         this.sink = sink;
         this.counters = counters;
@@ -238,7 +238,7 @@ final class FrameReceiver {
     private FrameRefusal fetch(FrameKey key, DirectBuffer buffer, int offset) {
         ByteBuffer chunk = ByteBuffer.allocate(decoder.chunkLength());
         buffer.getBytes(offset, chunk, 0, chunk.capacity());
-        PlaceFrame location = PlaceFrame.decode(chunk).orElse(null);
+        LocationFrame location = LocationFrame.decode(chunk).orElse(null);
         if (location == null) {
             return FrameRefusal.BOUNDS;
         }

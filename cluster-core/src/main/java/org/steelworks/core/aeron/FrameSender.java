@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.agrona.concurrent.NanoClock;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.tcp.TcpTransport;
 
 /**
@@ -97,7 +97,7 @@ final class FrameSender {
         if (link == null) {
             return SendResult.CLOSED;
         }
-        PlaceFrame location = link.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
+        LocationFrame location = link.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
         PendingSend item = location == null
                 ? new PendingSend(key, payload, offset, length, listener)
                 : PendingSend.ofLocation(key, location, length, listener);

@@ -124,7 +124,8 @@ public final class MediaDriverOwner implements AutoCloseable {
     private static MediaDriver.Context context(AeronSettings settings, Path driverFolder, DriverClock clock) {
         int socketBuffer = grantedBuffer(settings.socketBufferBytes());
         int window = Math.min(
-                settings.receiverWindowBytes(), Math.min(socketBuffer / CONCURRENT_SENDERS, settings.udpTermBytes() / 2));
+                settings.receiverWindowBytes(),
+                Math.min(socketBuffer / CONCURRENT_SENDERS, settings.udpTermBytes() / 2));
         int largestTerm = Math.max(settings.ipcTermBytes(), settings.udpTermBytes());
         boolean shared = settings.threading() == AeronSettings.Threading.SHARED;
         return new MediaDriver.Context()

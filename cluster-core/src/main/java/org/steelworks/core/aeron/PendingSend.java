@@ -2,7 +2,7 @@ package org.steelworks.core.aeron;
 
 import java.nio.ByteBuffer;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.frame.LocationFrame;
 
 /**
  * A queued item and its send progress. The payload is a reference to the owner's buffer, or a single chunk that holds
@@ -35,7 +35,7 @@ final class PendingSend {
     }
 
     /** Creates a send of the location only. The receiver reads the {@code length} bytes from shared memory. */
-    static PendingSend ofLocation(FrameKey key, PlaceFrame location, int length, SendListener listener) {
+    static PendingSend ofLocation(FrameKey key, LocationFrame location, int length, SendListener listener) {
         ByteBuffer bytes = location.encode();
         return new PendingSend(key, bytes, 0, bytes.remaining(), listener, length);
     }

@@ -13,4 +13,4 @@ record SenderContext(
         LinkFaults faults,
         DataPlaneCounters counters,
         SharedMemory memory,
-        FrameSeal seal) {}
+        FrameCipher seal) {}

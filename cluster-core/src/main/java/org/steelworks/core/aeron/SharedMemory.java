@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.BufferUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.CommonBuffer;
@@ -203,7 +203,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     }
 
     /** Returns the location at which peers can read these bytes, or null if they are not in shared memory. */
-    PlaceFrame find(ByteBuffer payload, int offset, int length) {
+    LocationFrame find(ByteBuffer payload, int offset, int length) {
         Region region = region(payload, offset, length);
         MappedByteBuffer mapped = region == null ? null : region.mapped.get();
         if (mapped == null) {
@@ -211,7 +211,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
             return null;
         }
         long fileOffset = SharedFiles.HEADER + BufferUtil.address(payload) + offset - region.address;
-        return new PlaceFrame(pid, start, region.file, fileOffset, (long) LONGS.getVolatile(mapped, 0));
+        return new LocationFrame(pid, start, region.file, fileOffset, (long) LONGS.getVolatile(mapped, 0));
     }
 
     /**

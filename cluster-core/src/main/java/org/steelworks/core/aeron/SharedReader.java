@@ -13,7 +13,7 @@ import java.util.Map;
 import org.agrona.IoUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.frame.LocationFrame;
 
 /**
  * Reads items from the {@link SharedMemory} of other processes. A file is mapped on first use and stays mapped until
@@ -35,7 +35,7 @@ final class SharedReader {
     }
 
     /** See {@link RemoteItem#open}. */
-    synchronized RemoteItem.View open(PlaceFrame location, int length) {
+    synchronized RemoteItem.View open(LocationFrame location, int length) {
         Source source = new Source(location.pid(), location.start(), location.file());
         try {
             MappedFile file = mapped.get(source);
@@ -63,7 +63,7 @@ final class SharedReader {
      *
      * @return whether the item was still valid after the copy; if false, the copied bytes are garbage
      */
-    boolean copy(PlaceFrame location, ByteBuffer destination) {
+    boolean copy(LocationFrame location, ByteBuffer destination) {
         try (RemoteItem.View item = open(location, destination.remaining())) {
             if (item == null) {
                 return false;
@@ -92,7 +92,7 @@ final class SharedReader {
             this.bytes = bytes;
         }
 
-        RemoteItem.View item(PlaceFrame location, int length) throws IOException {
+        RemoteItem.View item(LocationFrame location, int length) throws IOException {
             if (location.offset() > bytes.capacity() - length) {
                 throw new IOException("its file has " + bytes.capacity() + " bytes, but the item has " + length
                         + " bytes at offset " + location.offset());

@@ -25,7 +25,8 @@ public final class FrameDecoder {
         if (refusal != FrameRefusal.NONE) {
             return refusal;
         }
-        long actualChecksum = checksum.of(buffer, offset, length, FrameEncoder.CHECKSUM_OFFSET, FrameEncoder.CHECKSUM_END);
+        long actualChecksum =
+                checksum.of(buffer, offset, length, FrameEncoder.CHECKSUM_OFFSET, FrameEncoder.CHECKSUM_END);
         if (actualChecksum != frame.checksum()) {
             return FrameRefusal.CHECKSUM;
         }
@@ -73,7 +74,7 @@ public final class FrameDecoder {
         return chunkLength;
     }
 
-    /** Whether the chunk is a {@link PlaceFrame} instead of item data. */
+    /** Whether the chunk is a {@link LocationFrame} instead of item data. */
     public boolean isPlace() {
         return isLocation;
     }
@@ -106,7 +107,7 @@ public final class FrameDecoder {
             return false;
         }
         if (isLocation) {
-            return payloadOffset == 0 && chunkLength == PlaceFrame.LENGTH;
+            return payloadOffset == 0 && chunkLength == LocationFrame.LENGTH;
         }
         return payloadOffset <= totalLength - chunkLength && (chunkLength > 0 || totalLength == 0);
     }

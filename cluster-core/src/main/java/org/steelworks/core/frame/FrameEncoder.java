@@ -52,11 +52,11 @@ public final class FrameEncoder {
     /**
      * Completes a frame that carries an item's shared-memory location instead of its data.
      *
-     * @param buffer holds an encoded {@link PlaceFrame} at {@code offset + HEADER_LENGTH}
+     * @param buffer holds an encoded {@link LocationFrame} at {@code offset + HEADER_LENGTH}
      * @param totalLength the item's size in bytes
      */
     public void encodeLocation(MutableDirectBuffer buffer, int offset, FrameKey key, long totalLength) {
-        encode(buffer, offset, key, Form.PLACE, totalLength, 0, PlaceFrame.LENGTH);
+        encode(buffer, offset, key, Form.PLACE, totalLength, 0, LocationFrame.LENGTH);
     }
 
     private void encode(

@@ -61,7 +61,8 @@ final class PayloadBytes {
     /** @throws IllegalArgumentException if a group of {@code entries} cannot be written */
     static void requireGroup(String label, int entries) {
         if (entries > MAX_GROUP) {
-            throw new IllegalArgumentException(entries + " " + label + " in one payload, at most " + MAX_GROUP + " fit");
+            throw new IllegalArgumentException(
+                    entries + " " + label + " in one payload, at most " + MAX_GROUP + " fit");
         }
     }
 }

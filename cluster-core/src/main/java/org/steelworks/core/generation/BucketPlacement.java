@@ -159,7 +159,9 @@ final class BucketPlacement {
     private int firstMovable(BitSet buckets, int from, int to) {
         int sourceMachine = machines.of(from);
         for (int bucket = buckets.nextSetBit(0); bucket >= 0; bucket = buckets.nextSetBit(bucket + 1)) {
-            boolean keepsSpread = sourceMachine == machines.of(to) || copiesByMachine[bucket][sourceMachine] > 1 || machineAllowsCopy(to, bucket);
+            boolean keepsSpread = sourceMachine == machines.of(to)
+                    || copiesByMachine[bucket][sourceMachine] > 1
+                    || machineAllowsCopy(to, bucket);
             if (keepsSpread
                     && load[to] + sizes[bucket] < load[from]
                     && !placed.get(to).get(bucket)) {
@@ -195,7 +197,9 @@ final class BucketPlacement {
 
     private BitSet toPositions(BitSet buckets) {
         BitSet positions = new BitSet();
-        IntStream.range(0, order.length).filter(position -> buckets.get(order[position])).forEach(positions::set);
+        IntStream.range(0, order.length)
+                .filter(position -> buckets.get(order[position]))
+                .forEach(positions::set);
         return positions;
     }
 

@@ -32,8 +32,8 @@ public final class ExchangePlan {
     public record Sum(LeafTree.Node node, List<Root> parts) {}
 
     /** One machine's leaves, both as its members' roots and merged into the fewest subtrees. */
-    private record Share(List<Root> roots, List<Sum> merged) {
-        static Share of(Generation generation, LeafTree tree, int[] members) {
+    private record MachineRoots(List<Root> roots, List<Sum> merged) {
+        static MachineRoots of(Generation generation, LeafTree tree, int[] members) {
             List<Root> roots = new ArrayList<>();
             List<LeafRange> ranges = new ArrayList<>();
             for (int member : members) {
@@ -52,7 +52,7 @@ public final class ExchangePlan {
                                     .toList()));
                 }
             }
-            return new Share(List.copyOf(roots), List.copyOf(merged));
+            return new MachineRoots(List.copyOf(roots), List.copyOf(merged));
         }
 
         private static List<LeafRange> mergeAdjacent(List<LeafRange> ranges) {
@@ -78,7 +78,7 @@ public final class ExchangePlan {
 
     private final Generation generation;
     private final Machines machines;
-    private final List<Share> shares = new ArrayList<>();
+    private final List<MachineRoots> shares = new ArrayList<>();
     private final Map<Integer, int[]> relays = new HashMap<>();
     private final Map<Integer, List<Root>> gathered = new HashMap<>();
 
@@ -86,7 +86,7 @@ public final class ExchangePlan {
         this.generation = generation;
         this.machines = Machines.of(generation.members());
         for (int machine = 0; machine < machines.count(); machine++) {
-            shares.add(Share.of(generation, tree, machines.members(machine)));
+            shares.add(MachineRoots.of(generation, tree, machines.members(machine)));
         }
     }
 
@@ -127,7 +127,8 @@ public final class ExchangePlan {
     public int receiver(int member, int bucket, LeafTree.Node node) {
         int primary = generation.primary(bucket);
         int machine = machines.of(member);
-        boolean sendsDirectly = machine == machines.of(primary) || shares.get(machine).sendsDirectly(node);
+        boolean sendsDirectly =
+                machine == machines.of(primary) || shares.get(machine).sendsDirectly(node);
         return sendsDirectly ? primary : relay(machine, bucket);
     }
 

@@ -68,7 +68,10 @@ public record RankPlan(List<LeafRange> ranges, Reason reason) {
                         ranges,
                         ReasonCode.LEAF_RANGES
                                 .of(maxLeaves, leaves, roots)
-                                .with(singleMachine ? Reason.NONE : ReasonCode.MACHINE_ROOTS.of(sizes.length, between.roots)));
+                                .with(
+                                        singleMachine
+                                                ? Reason.NONE
+                                                : ReasonCode.MACHINE_ROOTS.of(sizes.length, between.roots)));
             }
         }
         return best;

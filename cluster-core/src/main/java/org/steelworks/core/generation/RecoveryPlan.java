@@ -51,7 +51,8 @@ public record RecoveryPlan(
      * so some buckets may be missing. An earlier step is then just as good, because later steps are recomputed bit for
      * bit.
      */
-    private static RecoveryPlan atStep(long step, List<StopReport> reports, Decision journalled, long journalledIn, int buckets) {
+    private static RecoveryPlan atStep(
+            long step, List<StopReport> reports, Decision journalled, long journalledIn, int buckets) {
         Decision decision = journalled != null && journalled.step() == step ? journalled : null;
         long decidedIn = decision == null ? 0 : journalledIn;
         long applied = -1;

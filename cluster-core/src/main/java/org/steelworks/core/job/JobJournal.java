@@ -17,14 +17,14 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
 /**
  * The job scheduler's persistent actor. It replays all jobs, takes the next fencing number, and then persists one
- * {@link Keep} at a time. It throws as soon as the database fails, because the outcome of the last write is then
+ * {@link Persist} at a time. It throws as soon as the database fails, because the outcome of the last write is then
  * unknown. The next instance determines that outcome during replay.
  */
 final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent, JobJournal.Replay> {
     sealed interface Command {}
 
-    /** Persists these events atomically; answered with {@link Kept}. */
-    record Keep(List<JobEvent> events) implements Command {}
+    /** Persists these events atomically; answered with {@link Persisted}. */
+    record Persist(List<JobEvent> events) implements Command {}
 
     private record Begin() implements Command {}
 
@@ -37,7 +37,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
      */
     record Opened(JobTable table, boolean doubtKept) implements Answer {}
 
-    record Kept() implements Answer {}
+    record Persisted() implements Answer {}
 
     /** Another node's scheduler has written to the journal in the meantime, so this one is superseded. */
     record TakenOver(String node) implements Answer {}
@@ -116,9 +116,9 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
         return newCommandHandlerBuilder()
                 .forAnyState()
                 .onCommand(Begin.class, this::onBegin)
-                .onCommand(
-                        Keep.class,
-                        (replay, request) -> Effect().persist(request.events()).thenRun(state -> owner.tell(new Kept())))
+                .onCommand(Persist.class, (replay, request) -> Effect()
+                        .persist(request.events())
+                        .thenRun(state -> owner.tell(new Persisted())))
                 .build();
     }
 

@@ -217,7 +217,8 @@ public final class JobScheduler {
             Clock clock,
             BooleanSupplier holdInterruptedJobs,
             UnaryOperator<Behavior<Command>> decorator) {
-        return Behaviors.supervise(decorator.apply(JobSchedulerActor.create(settings, recipes, launcher, clock, holdInterruptedJobs)))
+        return Behaviors.supervise(decorator.apply(
+                        JobSchedulerActor.create(settings, recipes, launcher, clock, holdInterruptedJobs)))
                 .onFailure(SupervisorStrategy.restartWithBackoff(Duration.ofMillis(500), Duration.ofSeconds(30), 0.2));
     }
 

@@ -37,7 +37,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private record FromJournal(JobJournal.Answer answer) implements Internal {}
 
-    private record Look() implements Internal {}
+    private record Tick() implements Internal {}
 
     private record Publish() implements Internal {}
 
@@ -106,13 +106,17 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .tell(new EventStream.Subscribe<>(
                         JobScheduler.ShuttingDown.class, context.getSelf().narrow()));
         journal.open(0, this.holdInterruptedJobs);
-        timers.startTimerWithFixedDelay(new Look(), TICK_INTERVAL);
+        timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
     }
 
     static Behavior<Command> create(
-            JobSettings settings, RecipeReader recipes, RunLauncher launcher, Clock clock, BooleanSupplier holdInterruptedJobs) {
-        return Behaviors.setup(context -> Behaviors.withTimers(
-                timers -> new JobSchedulerActor(context, timers, settings, recipes, launcher, clock, holdInterruptedJobs)));
+            JobSettings settings,
+            RecipeReader recipes,
+            RunLauncher launcher,
+            Clock clock,
+            BooleanSupplier holdInterruptedJobs) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers ->
+                new JobSchedulerActor(context, timers, settings, recipes, launcher, clock, holdInterruptedJobs)));
     }
 
     @Override
@@ -136,7 +140,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(RestartDue.class, this::onRestartDue)
                 .onMessage(FromJournal.class, this::onJournal)
                 .onMessage(JournalLink.Reopen.class, this::onReopen)
-                .onMessage(JournalLink.Calm.class, calm -> {
+                .onMessage(JournalLink.Stabilized.class, calm -> {
                     journal.onStabilized();
                     return this;
                 })
@@ -144,11 +148,11 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     journal.onProbed(probed);
                     return this;
                 })
-                .onMessage(JournalLink.Asked.class, asked -> {
+                .onMessage(JournalLink.LeaseChecked.class, asked -> {
                     journal.onLeaseChecked(asked);
                     return this;
                 })
-                .onMessage(Look.class, this::onTick)
+                .onMessage(Tick.class, this::onTick)
                 .onMessage(Watchers.class, this::onWatchers)
                 .onMessage(Publish.class, publish -> {
                     watch.publish(this::viewIfKnown);
@@ -211,7 +215,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         return this;
     }
 
-    private Behavior<Command> onTick(Look tick) {
+    private Behavior<Command> onTick(Tick tick) {
         Change inDoubtRequest = journal.tick();
         if (inDoubtRequest != null) {
             inDoubtRequest.replyTo().tell(journal.inDoubtReply());
@@ -473,7 +477,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private Behavior<Command> answerSuspended(boolean timedOut) {
-        boolean ended = runs.liveJobs().isEmpty() && ((runs.jobs().isEmpty() && journal.ready()) || !journal.accepting());
+        boolean ended =
+                runs.liveJobs().isEmpty() && ((runs.jobs().isEmpty() && journal.ready()) || !journal.accepting());
         if (!suspendRequesters.isEmpty() && (ended || timedOut)) {
             List<JobId> stillRunning = runs.liveJobs();
             suspendRequesters.forEach(replyTo -> replyTo.tell(new JobAnswer.Suspended(stillRunning)));

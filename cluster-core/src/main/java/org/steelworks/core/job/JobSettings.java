@@ -109,8 +109,8 @@ public record JobSettings(
         }
         Path dir = Path.of(configured);
         if (!dir.isAbsolute()) {
-            throw new IllegalArgumentException(
-                    "steel.jobs.dir is '" + configured + "', it must be an absolute path, the same on all control nodes");
+            throw new IllegalArgumentException("steel.jobs.dir is '" + configured
+                    + "', it must be an absolute path, the same on all control nodes");
         }
         return dir.normalize();
     }

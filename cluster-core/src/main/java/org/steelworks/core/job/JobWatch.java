@@ -117,7 +117,7 @@ final class JobWatch {
      */
     JobView view(Job job, JobEvent.Regrouped journalled, RunSlot slot) {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
-        RunUpdate.Cleaned cleaned = slot == null ? null : slot.unitProgress();
+        RunUpdate.UnitProgress cleaned = slot == null ? null : slot.unitProgress();
         Reason waiting = slot == null ? Reason.NONE : slot.waiting();
         Reason reason = job.reason();
         if (job.state() == JobState.QUEUED) {

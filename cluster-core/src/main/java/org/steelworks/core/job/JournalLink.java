@@ -59,13 +59,13 @@ final class JournalLink {
     record Reopen() implements JobScheduler.Internal {}
 
     /** The journal has been healthy for {@link #STABLE_AFTER}. */
-    record Calm() implements JobScheduler.Internal {}
+    record Stabilized() implements JobScheduler.Internal {}
 
     /** The result of a health check. The fault is empty if the database is healthy. */
     record Probed(String fault) implements JobScheduler.Internal {}
 
     /** Whether the journal that another scheduler took over is free again. */
-    record Asked(boolean free) implements JobScheduler.Internal {}
+    record LeaseChecked(boolean free) implements JobScheduler.Internal {}
 
     private enum State {
         OPENING,
@@ -125,7 +125,7 @@ final class JournalLink {
         }
         context.pipeToSelf(
                 CompletableFuture.supplyAsync(this::isFree, blocking()),
-                (isFree, error) -> new Asked(error == null && isFree));
+                (isFree, error) -> new LeaseChecked(error == null && isFree));
         return false;
     }
 
@@ -138,7 +138,7 @@ final class JournalLink {
         }
     }
 
-    void onLeaseChecked(Asked answer) {
+    void onLeaseChecked(LeaseChecked answer) {
         free = answer.free();
         timers.startSingleTimer(new Reopen(), free ? Duration.ZERO : TAKEOVER_RETRY_DELAY);
     }
@@ -154,8 +154,8 @@ final class JournalLink {
         ceded = false;
         free = false;
         List<JobEvent> inDoubtEvents = write == null ? List.of() : write.events();
-        journal =
-                context.spawnAnonymous(JobJournal.create(new JobJournal.Opening(known, inDoubtEvents, holdInterruptedJobs), answers, clock));
+        journal = context.spawnAnonymous(
+                JobJournal.create(new JobJournal.Opening(known, inDoubtEvents, holdInterruptedJobs), answers, clock));
         context.watch(journal);
     }
 
@@ -193,7 +193,7 @@ final class JournalLink {
         asked = next.asked() != null;
         writeTicks = 0;
         state = State.WRITING;
-        journal.tell(new JobJournal.Keep(next.events()));
+        journal.tell(new JobJournal.Persist(next.events()));
     }
 
     /**
@@ -206,7 +206,7 @@ final class JournalLink {
         fence = number;
         ticksUntilProbe = 1;
         if (outages > 0) {
-            timers.startSingleTimer(new Calm(), STABLE_AFTER);
+            timers.startSingleTimer(new Stabilized(), STABLE_AFTER);
         }
         return completeWrite();
     }
@@ -286,7 +286,7 @@ final class JournalLink {
         state = State.DOWN;
         stable = false;
         outages++;
-        timers.cancel(new Calm());
+        timers.cancel(new Stabilized());
         String ioError = ioErrorMessage(cause);
         if (!ioError.isEmpty()) {
             fail(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), ioError));

@@ -31,8 +31,8 @@ public final class JournalSchema {
     private JournalSchema() {}
 
     /** Thrown if the database is unreachable, which may be temporary. */
-    public static final class Away extends IllegalStateException {
-        Away(String message, SQLException cause) {
+    public static final class Unavailable extends IllegalStateException {
+        Unavailable(String message, SQLException cause) {
             super(message, cause);
         }
     }
@@ -40,7 +40,7 @@ public final class JournalSchema {
     /**
      * Ensures that the tables exist, and completes an interrupted creation. Blocks on the database.
      *
-     * @throws IllegalStateException with the database and the cause, as an {@link Away} if the failure may be temporary
+     * @throws IllegalStateException with the database and the cause, as an {@link Unavailable} if the failure may be temporary
      */
     public static void ensure(Database database) {
         try (Connection connection =
@@ -57,7 +57,7 @@ public final class JournalSchema {
             String message = "The job journal " + database + " cannot be opened: " + DatabaseReason.of(e)
                     + ". Check steel.jobs.database, and that no other node uses the same H2 file";
             if (isTransient(e)) {
-                throw new Away(message, e);
+                throw new Unavailable(message, e);
             }
             throw new IllegalStateException(message, e);
         }

@@ -62,7 +62,8 @@ final class NoticeBoard extends AbstractBehavior<NoticeBoard.Message> {
     private Behavior<Message> onReaders(Readers next) {
         Set<ActorRef<SchedulerNotice>> before = readers;
         readers = next.now();
-        return sendTo(readers.stream().filter(reader -> !before.contains(reader)).toList());
+        return sendTo(
+                readers.stream().filter(reader -> !before.contains(reader)).toList());
     }
 
     private Behavior<Message> sendTo(Iterable<ActorRef<SchedulerNotice>> recipients) {

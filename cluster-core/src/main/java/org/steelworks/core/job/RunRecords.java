@@ -46,7 +46,7 @@ record RunRecords(Runs runs, Clock clock) {
         for (JobId id : runs.liveJobs()) {
             Job job = table.find(id);
             RunUpdate.Progress progress = runs.find(id).progress();
-            RunUpdate.Cleaned cleaned = runs.find(id).unitProgress();
+            RunUpdate.UnitProgress cleaned = runs.find(id).unitProgress();
             if (job == null || job.state() != JobState.STARTING) {
                 continue;
             }

@@ -13,7 +13,7 @@ final class RunSlot {
     private final ActorRef<RunCommand> actor;
     private final ActorRef<RunUpdate> updates;
     private RunUpdate.Progress progress;
-    private RunUpdate.Cleaned unitProgress;
+    private RunUpdate.UnitProgress unitProgress;
     private RunUpdate.Regrouped group;
     private long continuesFrom = -1;
     private boolean positionKnown;
@@ -83,7 +83,7 @@ final class RunSlot {
             positionKnown = true;
             continuesFrom = continues.step();
             unrecordedLostSteps += continues.lostSteps();
-        } else if (update instanceof RunUpdate.Cleaned next) {
+        } else if (update instanceof RunUpdate.UnitProgress next) {
             unitProgress = next;
         } else if (update instanceof RunUpdate.Waiting next) {
             waiting = next.cause();
@@ -121,7 +121,7 @@ final class RunSlot {
     }
 
     /** Returns the latest progress of a unit-based job such as preprocessing, or null if none was reported. */
-    RunUpdate.Cleaned unitProgress() {
+    RunUpdate.UnitProgress unitProgress() {
         return unitProgress;
     }
 

@@ -18,7 +18,8 @@ public sealed interface RunUpdate {
      * @param cleaning the preprocessing statistics, or null for other work
      * @param sentence a user-facing progress message, or empty if the numbers suffice
      */
-    record Cleaned(long unitsDone, long unitsTotal, JobView.Cleaning cleaning, Reason sentence) implements RunUpdate {}
+    record UnitProgress(long unitsDone, long unitsTotal, JobView.Cleaning cleaning, Reason sentence)
+            implements RunUpdate {}
 
     /**
      * The newest generation of a training run, whenever it or its members change.

@@ -127,7 +127,10 @@ final class SubmitRule {
     private static int requiredWorkers(Recipe recipe) {
         return recipe.spec().kind().trains()
                 ? recipe.spec().cluster().minWorkers()
-                : recipe.stages().stream().mapToInt(SubmitRule::requiredWorkers).max().orElse(0);
+                : recipe.stages().stream()
+                        .mapToInt(SubmitRule::requiredWorkers)
+                        .max()
+                        .orElse(0);
     }
 
     /** Returns a refusal if the job exceeds the worker or job quota of the owner's token, otherwise null. */
@@ -153,7 +156,8 @@ final class SubmitRule {
                         Cause.QUEUE_FULL,
                         "the token '" + owner.name() + "' may have " + owner.jobs()
                                 + (owner.jobs() == 1 ? " job" : " jobs")
-                                + " at once, and has " + String.join(", ", activeJobs.subList(0, Math.min(activeJobs.size(), 5)))
+                                + " at once, and has "
+                                + String.join(", ", activeJobs.subList(0, Math.min(activeJobs.size(), 5)))
                                 + (activeJobs.size() > 5 ? " and others" : ""),
                         "Wait until one has ended, or stop one");
     }

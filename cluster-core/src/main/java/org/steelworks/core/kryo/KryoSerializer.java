@@ -29,7 +29,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
     private static final String TOO_DEEP = "Max depth exceeded";
 
     private final KryoSettings settings;
-    private final ThreadLocal<Tools> threadState;
+    private final ThreadLocal<ThreadState> threadState;
 
     /** Called reflectively by Pekko, which requires this signature. */
     public KryoSerializer(ExtendedActorSystem system) {
@@ -43,7 +43,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
     KryoSerializer(KryoRegistry registry, KryoSettings settings, Supplier<Serializer<ActorRef<?>>> actorRefs) {
         this.settings = settings;
         this.threadState = ThreadLocal.withInitial(
-                () -> new Tools(new WireKryo(registry, settings.maxDepth(), actorRefs.get()), settings));
+                () -> new ThreadState(new WireKryo(registry, settings.maxDepth(), actorRefs.get()), settings));
     }
 
     @Override
@@ -58,7 +58,7 @@ public final class KryoSerializer extends SerializerWithStringManifest {
 
     @Override
     public byte[] toBinary(Object message) {
-        Tools state = threadState.get();
+        ThreadState state = threadState.get();
         try {
             Output output = state.freshOutput();
             state.kryo.writeClassAndObject(output, message);
@@ -82,7 +82,8 @@ public final class KryoSerializer extends SerializerWithStringManifest {
         if (bytes.length > settings.maxReadBytes()) {
             throw new WireRefusedException(
                     Reason.TOO_LARGE,
-                    bytes.length + " bytes, at most " + settings.maxReadBytes() + " are read: steel.wire.max-message-bytes",
+                    bytes.length + " bytes, at most " + settings.maxReadBytes()
+                            + " are read: steel.wire.max-message-bytes",
                     null);
         }
         return read(bytes);
@@ -135,7 +136,8 @@ public final class KryoSerializer extends SerializerWithStringManifest {
             if (current instanceof KryoBufferOverflowException) {
                 return Reason.TOO_LARGE;
             }
-            if (current instanceof KryoException && String.valueOf(current.getMessage()).startsWith(TOO_DEEP)) {
+            if (current instanceof KryoException
+                    && String.valueOf(current.getMessage()).startsWith(TOO_DEEP)) {
                 return Reason.TOO_DEEP;
             }
         }
@@ -149,12 +151,12 @@ public final class KryoSerializer extends SerializerWithStringManifest {
     }
 
     /** The per-thread Kryo instance and output buffer. */
-    private static final class Tools {
+    private static final class ThreadState {
         private final WireKryo kryo;
         private final KryoSettings settings;
         private Output output;
 
-        Tools(WireKryo kryo, KryoSettings settings) {
+        ThreadState(WireKryo kryo, KryoSettings settings) {
             this.kryo = kryo;
             this.settings = settings;
             this.output = newOutput();

@@ -26,8 +26,9 @@ record KryoSettings(int maxWriteBytes, int maxReadBytes, int maxDepth) {
 
     KryoSettings {
         if (maxWriteBytes < 1 || maxReadBytes < 1 || maxDepth < 1 || maxDepth > MAX_DEPTH_LIMIT) {
-            throw new IllegalArgumentException("steel.wire needs max-message-bytes >= 1 and max-depth in 1.." + MAX_DEPTH_LIMIT
-                    + ", it has " + maxReadBytes + " and " + maxDepth + "; " + FRAME + " leaves " + maxWriteBytes);
+            throw new IllegalArgumentException(
+                    "steel.wire needs max-message-bytes >= 1 and max-depth in 1.." + MAX_DEPTH_LIMIT + ", it has "
+                            + maxReadBytes + " and " + maxDepth + "; " + FRAME + " leaves " + maxWriteBytes);
         }
     }
 

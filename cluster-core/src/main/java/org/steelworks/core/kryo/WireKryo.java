@@ -37,7 +37,7 @@ final class WireKryo extends Kryo {
         register(boolean[].class, new BooleanArraySerializer(), id++);
         register(BitSet.class, new BitSetWords(), id++);
         for (KryoRegistry.Entry entry : registry.entries()) {
-            Serializer<?> compact = CompactForms.of(entry.type());
+            Serializer<?> compact = CompactSerializers.of(entry.type());
             if (compact == null) {
                 register(entry.type(), entry.id());
             } else {

@@ -27,7 +27,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
 
     sealed interface Command {}
 
-    private record Look() implements Command {}
+    private record Tick() implements Command {}
 
     private record Probed(Address seed, boolean answers) implements Command {}
 
@@ -51,7 +51,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     /** @param startOver called at most once, if this node should abandon its cluster */
     static Behavior<Command> create(int quorum, Runnable startOver) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Look(), PROBE_INTERVAL);
+            timers.startTimerWithFixedDelay(new Tick(), PROBE_INTERVAL);
             return new FoundingWatcher(context, quorum, startOver);
         }));
     }
@@ -59,7 +59,7 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Look.class, tick -> onTick())
+                .onMessage(Tick.class, tick -> onTick())
                 .onMessage(Probed.class, this::onProbed)
                 .build();
     }

@@ -30,7 +30,7 @@ final class LateJournal {
         try {
             JournalSchema.ensure(settings.jobs().database());
             return true;
-        } catch (JournalSchema.Away e) {
+        } catch (JournalSchema.Unavailable e) {
             if (settings.seedNodes().isEmpty()) {
                 throw e;
             }
@@ -53,7 +53,7 @@ final class LateJournal {
                     JournalSchema.ensure(database);
                     LOG.info("The job journal answers now");
                     return;
-                } catch (JournalSchema.Away e) {
+                } catch (JournalSchema.Unavailable e) {
                     LOG.debug("The job journal is still unavailable", e);
                 } catch (InterruptedException e) {
                     return;

@@ -33,7 +33,8 @@ final class MemberLog {
         return Behaviors.setup(context -> subscribed(context, rejoining));
     }
 
-    private static Behavior<ClusterDomainEvent> subscribed(ActorContext<ClusterDomainEvent> context, boolean rejoining) {
+    private static Behavior<ClusterDomainEvent> subscribed(
+            ActorContext<ClusterDomainEvent> context, boolean rejoining) {
         Cluster cluster = Cluster.get(context.getSystem());
         cluster.subscriptions().tell(Subscribe.create(context.getSelf(), ClusterDomainEvent.class));
         Set<String> downed = new HashSet<>();

@@ -69,8 +69,10 @@ public final class MembershipWatcher extends AbstractBehavior<ClusterDomainEvent
 
     private void put(org.apache.pekko.cluster.Member member, boolean reachable) {
         String address = member.address().toString();
-        List<String> roles =
-                member.getRoles().stream().filter(NodeSettings::isKnownRole).sorted().toList();
+        List<String> roles = member.getRoles().stream()
+                .filter(NodeSettings::isKnownRole)
+                .sorted()
+                .toList();
         members.put(
                 address,
                 new ClusterView.Member(

@@ -59,13 +59,13 @@ public final class Node implements AutoCloseable {
 
     /** Creates the node's root actor. Called once per actor system, with incarnations numbered from 1. */
     @FunctionalInterface
-    public interface Life {
+    public interface GuardianFactory {
         /** Returns the guardian of a new system. All actors of earlier incarnations have stopped. */
         Behavior<Void> guardian(int incarnation);
     }
 
     private final NodeSettings settings;
-    private final Life guardianFactory;
+    private final GuardianFactory guardianFactory;
     /** The configuration of every actor system that this node starts. */
     private final BootstrapSetup bootstrap;
 
@@ -82,7 +82,7 @@ public final class Node implements AutoCloseable {
     /** The scheduled start of the next actor system, while none is running. */
     private ScheduledFuture<?> pendingRestart;
 
-    private Node(NodeSettings settings, BootstrapSetup bootstrap, Life guardianFactory) {
+    private Node(NodeSettings settings, BootstrapSetup bootstrap, GuardianFactory guardianFactory) {
         this.settings = settings;
         this.bootstrap = bootstrap;
         this.guardianFactory = guardianFactory;
@@ -97,7 +97,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalStateException if the journal or port is unavailable, the guardian fails to start, or the cluster
      *     refuses this node
      */
-    public static Node start(NodeSettings settings, Life guardianFactory) {
+    public static Node start(NodeSettings settings, GuardianFactory guardianFactory) {
         try {
             Files.createDirectories(settings.dir());
         } catch (IOException e) {
@@ -151,7 +151,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Reports whether the first guardian started successfully. */
-    private final class Beginning extends BehaviorSignalInterceptor<Void> {
+    private final class StartInterceptor extends BehaviorSignalInterceptor<Void> {
         @Override
         public Behavior<Void> aroundStart(TypedActorContext<Void> context, PreStartTarget<Void> target) {
             try {
@@ -233,7 +233,7 @@ public final class Node implements AutoCloseable {
     private synchronized void startSystem() {
         int number = incarnation + 1;
         ActorSystem<Void> next = ActorSystem.create(
-                Behaviors.intercept(Beginning::new, guardianFactory.guardian(number)),
+                Behaviors.intercept(StartInterceptor::new, guardianFactory.guardian(number)),
                 settings.clusterName(),
                 ActorSystemSetup.create(bootstrap));
         incarnation = number;
@@ -244,9 +244,11 @@ public final class Node implements AutoCloseable {
         if (settings.roles().contains("control")) {
             next.systemActorOf(JournalWatcher.create(this::onJournalCheck), "journal-watcher", Props.empty());
             int quorum = next.settings().config().getInt(NodeSettings.QUORUM);
-            next.systemActorOf(QuorumWatcher.create(quorum, () -> onQuorumLost(quorum)), "quorum-watcher", Props.empty());
+            next.systemActorOf(
+                    QuorumWatcher.create(quorum, () -> onQuorumLost(quorum)), "quorum-watcher", Props.empty());
             if (quorum > 1) {
-                next.systemActorOf(FoundingWatcher.create(quorum, this::onSeparateCluster), "founding-watcher", Props.empty());
+                next.systemActorOf(
+                        FoundingWatcher.create(quorum, this::onSeparateCluster), "founding-watcher", Props.empty());
             }
         } else {
             next.systemActorOf(ControlWatcher.create(this::onLastControlNodeLeft), "control-watcher", Props.empty());
@@ -258,10 +260,12 @@ public final class Node implements AutoCloseable {
             cluster.manager().tell(new Join(cluster.selfMember().address()));
         }
         LOG.info("Node {} runs at {}, incarnation {}", settings.name(), next.address(), number);
-        next.getWhenTerminated().thenRunAsync(this::onTerminated, restartExecutor).exceptionally(failure -> {
-            LOG.error("Handling the termination of the node's actor system failed", failure);
-            return null;
-        });
+        next.getWhenTerminated()
+                .thenRunAsync(this::onTerminated, restartExecutor)
+                .exceptionally(failure -> {
+                    LOG.error("Handling the termination of the node's actor system failed", failure);
+                    return null;
+                });
     }
 
     private synchronized void onTerminated() {
@@ -315,8 +319,8 @@ public final class Node implements AutoCloseable {
     }
 
     private Duration backoff() {
-        return Duration.ofMillis(
-                Math.min(MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(Math.max(0, failures - 1), 10)));
+        return Duration.ofMillis(Math.min(
+                MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(Math.max(0, failures - 1), 10)));
     }
 
     /** Returns the current actor system, which changes with each restart. */

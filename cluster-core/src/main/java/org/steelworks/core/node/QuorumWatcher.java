@@ -22,7 +22,7 @@ final class QuorumWatcher {
 
     private record Gone(MemberRemoved event) implements Command {}
 
-    private record Look() implements Command {}
+    private record Check() implements Command {}
 
     private QuorumWatcher() {}
 
@@ -44,11 +44,11 @@ final class QuorumWatcher {
                         // A graceful leave does not trigger the check.
                         if (event.member().hasRole("control")
                                 && event.previousStatus().equals(MemberStatus.down())) {
-                            timers.startSingleTimer(new Look(), GRACE);
+                            timers.startSingleTimer(new Check(), GRACE);
                         }
                         return Behaviors.same();
                     })
-                    .onMessage(Look.class, check -> {
+                    .onMessage(Check.class, check -> {
                         if (countControlNodes(cluster) < quorum) {
                             onQuorumLost.run();
                             return Behaviors.ignore();

@@ -49,7 +49,8 @@ public record Revocations(Map<String, Instant> times) {
     /** Merges two lists, keeping the later time for each name. */
     public Revocations and(Revocations other) {
         Map<String, Instant> all = new TreeMap<>(times);
-        other.times.forEach((name, time) -> all.merge(name, time, (first, second) -> first.isAfter(second) ? first : second));
+        other.times.forEach(
+                (name, time) -> all.merge(name, time, (first, second) -> first.isAfter(second) ? first : second));
         return new Revocations(all);
     }
 

@@ -43,7 +43,8 @@ final class ChapterRule {
      * @param others the fingerprints of the refused workers, in order of arrival
      * @param noMatchNs how long only refused workers have been available
      */
-    static Decision decide(boolean requested, OtherMachines policy, int matchingWorkers, List<Fingerprint> others, long noMatchNs) {
+    static Decision decide(
+            boolean requested, OtherMachines policy, int matchingWorkers, List<Fingerprint> others, long noMatchNs) {
         if (others.isEmpty()) {
             return new Stay(ReasonCode.NO_OTHER_FINGERPRINT.of());
         }

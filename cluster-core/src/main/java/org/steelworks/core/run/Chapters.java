@@ -19,8 +19,8 @@ final class Chapters {
     private final RunAssignment assignment;
     private final RunPorts ports;
     private final ActorContext<RunCoordinator.Command> context;
-    private final Consumer<RunDriver.Step> journal;
-    private final Strangers mismatchedWorkers;
+    private final Consumer<RunDriver.JournalWrite> journal;
+    private final MismatchedWorkers mismatchedWorkers;
     /** Whether the run had a worker before this coordinator started. */
     private final boolean resumed;
 
@@ -36,12 +36,12 @@ final class Chapters {
             RunPorts.History found,
             RunPorts ports,
             ActorContext<RunCoordinator.Command> context,
-            Consumer<RunDriver.Step> journal) {
+            Consumer<RunDriver.JournalWrite> journal) {
         this.assignment = assignment;
         this.ports = ports;
         this.context = context;
         this.journal = journal;
-        this.mismatchedWorkers = new Strangers(assignment);
+        this.mismatchedWorkers = new MismatchedWorkers(assignment);
         this.chapter = reconcile(journalled, found.chapter());
         this.resumed = chapter.fingerprint() != null || found.recorded() > 0;
         this.inherited = found.doubt();
@@ -72,7 +72,7 @@ final class Chapters {
         boolean same = journalled.number() == found.number() && journalled.step() == found.step();
         Chapter known = found.fingerprint() == null && same ? journalled : found;
         if (known.fingerprint() != null && !known.equals(journalled)) {
-            journal.accept(new RunDriver.Step(beginEvent(known), () -> {}));
+            journal.accept(new RunDriver.JournalWrite(beginEvent(known), () -> {}));
         }
         return known;
     }
@@ -93,7 +93,9 @@ final class Chapters {
      */
     RunSetup setup() {
         RunSetup current = assignment.setup().matching(chapter.fingerprint());
-        return resumed && mismatchedWorkers.chapterRequested() ? current.with(current.arithmetic().inRequestedChapter()) : current;
+        return resumed && mismatchedWorkers.chapterRequested()
+                ? current.with(current.arithmetic().inRequestedChapter())
+                : current;
     }
 
     /** Whether storage is switching to a new chapter. No worker joins until it has finished. */
@@ -101,7 +103,7 @@ final class Chapters {
         return switching;
     }
 
-    Strangers mismatchedWorkers() {
+    MismatchedWorkers mismatchedWorkers() {
         return mismatchedWorkers;
     }
 
@@ -114,7 +116,7 @@ final class Chapters {
             return Optional.of(ReasonCode.FINGERPRINT_UNKNOWN.of());
         }
         chapter = new Chapter(chapter.number(), chapter.step(), offered, chapter.differs());
-        journal.accept(new RunDriver.Step(beginEvent(chapter), () -> {}));
+        journal.accept(new RunDriver.JournalWrite(beginEvent(chapter), () -> {}));
         return Optional.empty();
     }
 
@@ -149,7 +151,7 @@ final class Chapters {
     /** Journals a chapter that storage has begun, and runs {@code onDurable} once the event is durable. */
     void onBegun(Chapter next, Runnable onDurable) {
         chapter = next;
-        journal.accept(new RunDriver.Step(beginEvent(next), () -> {
+        journal.accept(new RunDriver.JournalWrite(beginEvent(next), () -> {
             switching = false;
             mismatchedWorkers.clearRequest();
             mismatchedWorkers.clear();

@@ -72,7 +72,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private record Slots(Set<ActorRef<ToSlot>> present) implements Command {}
 
-    private record Told(SlotProtocol.FromSlot message) implements Command {}
+    private record SlotMessage(SlotProtocol.FromSlot message) implements Command {}
 
     record Recorded(RunPorts.Outcome outcome) implements Command {}
 
@@ -188,18 +188,22 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(Asked.class, this::onAsked)
                 .onCommand(GetStatus.class, (state, get) -> Effect().reply(get.replyTo(), driver.status()))
                 .onCommand(Slots.class, (state, slots) -> process(() -> driver.onSlots(slots.present())))
-                .onCommand(Told.class, (state, slotMessage) -> process(() -> driver.onSlotMessage(slotMessage.message())))
+                .onCommand(
+                        SlotMessage.class,
+                        (state, slotMessage) -> process(() -> driver.onSlotMessage(slotMessage.message())))
                 .onCommand(DataWait.class, (state, data) -> process(() -> driver.onDataWait()))
                 .onCommand(FeedMoved.class, (state, moved) -> process(() -> driver.onFeedMoved(moved.reason())))
                 .onCommand(
-                        DataPlaced.class, (state, data) -> process(() -> driver.onDataPlaced(data.place(), data.effect())))
+                        DataPlaced.class,
+                        (state, data) -> process(() -> driver.onDataPlaced(data.place(), data.effect())))
                 .onCommand(Recorded.class, (state, recorded) -> process(() -> driver.onRecorded(recorded.outcome())))
                 .onCommand(
                         ChapterBegun.class,
                         (state, begun) -> process(() -> driver.onChapter(begun.chapter(), begun.reason())))
                 .onCommand(BaseFound.class, (state, base) -> process(() -> driver.onBaseFound(base.found())))
                 .onCommand(FeedFailed.class, (state, failed) -> process(() -> driver.onFeedFailed(failed.reason())))
-                .onCommand(ShardDamaged.class, (state, damaged) -> process(() -> driver.onShardDamaged(damaged.reason())))
+                .onCommand(
+                        ShardDamaged.class, (state, damaged) -> process(() -> driver.onShardDamaged(damaged.reason())))
                 .onCommand(FilesWait.class, (state, files) -> process(() -> driver.onFilesWait(files.reason())))
                 .onCommand(CheckpointStored.class, (state, done) -> process(() -> driver.onStored(done.step())))
                 .onCommand(CheckpointPublished.class, (state, done) -> process(() -> driver.onPublished(done.step())))
@@ -239,7 +243,9 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                             "coordinator of run {} started with fencing number {}, generation {}",
                             run(),
                             newState.fence(),
-                            newState.plan() == null ? 0 : newState.plan().generation().number());
+                            newState.plan() == null
+                                    ? 0
+                                    : newState.plan().generation().number());
             context.pipeToSelf(ports.open(), Opened::new);
         });
     }
@@ -255,7 +261,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
             finalUpdate = new RunUpdate.Finished(state.ended().step());
             return Effect().none().thenRun(newState -> close()).thenUnstashAll();
         }
-        ActorRef<SlotProtocol.FromSlot> slots = context.messageAdapter(SlotProtocol.FromSlot.class, Told::new);
+        ActorRef<SlotProtocol.FromSlot> slots = context.messageAdapter(SlotProtocol.FromSlot.class, SlotMessage::new);
         ports.start(new CoordinatorHost(context));
         driver = new RunDriver(assignment, state, opened.history(), ports, feed, parent, slots, context);
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
@@ -283,7 +289,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private Effect<RunEvent, RunState> process(Runnable input) {
         input.run();
         driver.publishChanges();
-        List<RunDriver.Step> steps = driver.takeJournalWrites();
+        List<RunDriver.JournalWrite> steps = driver.takeJournalWrites();
         if (steps.isEmpty()) {
             return Effect().none();
         }
@@ -322,7 +328,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
      * Handles messages after the run has ended: releases slots that accept a claim late, and repeats the final result.
      */
     private Effect<RunEvent, RunState> onAfterEnd(RunState state, Command command) {
-        if (command instanceof Told slotMessage && slotMessage.message() instanceof SlotProtocol.Claimed claimed) {
+        if (command instanceof SlotMessage slotMessage
+                && slotMessage.message() instanceof SlotProtocol.Claimed claimed) {
             claimed.slot().tell(new SlotProtocol.Release(run(), "the run has ended"));
         } else if (command instanceof Asked && resultSent) {
             parent.tell(finalUpdate);

@@ -26,7 +26,7 @@ import org.steelworks.core.run.machine.RunNotice;
 
 /**
  * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. Effects that must wait
- * for a journal write are collected as {@link Step}s. Confined to the coordinator's thread.
+ * for a journal write are collected as {@link JournalWrite}s. Confined to the coordinator's thread.
  */
 final class RunDriver implements CoordinatorPort {
     /**
@@ -40,7 +40,7 @@ final class RunDriver implements CoordinatorPort {
     private static final long WAITING_REPORT_DELAY_NS = 2_000_000_000L;
 
     /** An event to journal, and the action to run once it is durable. */
-    record Step(RunEvent event, Runnable then) {}
+    record JournalWrite(RunEvent event, Runnable then) {}
 
     private final RunAssignment assignment;
     private final RunId run;
@@ -51,7 +51,7 @@ final class RunDriver implements CoordinatorPort {
     private final Logger log;
     private final CoordinatorMachine machine;
     private final SlotTable slots = new SlotTable();
-    private final List<Step> steps = new ArrayList<>();
+    private final List<JournalWrite> steps = new ArrayList<>();
     private final DataWaits waits = new DataWaits(this::event);
     private final long startNs;
     private final Chapters chapters;
@@ -122,8 +122,8 @@ final class RunDriver implements CoordinatorPort {
         return !steps.isEmpty();
     }
 
-    List<Step> takeJournalWrites() {
-        List<Step> taken = List.copyOf(steps);
+    List<JournalWrite> takeJournalWrites() {
+        List<JournalWrite> taken = List.copyOf(steps);
         steps.clear();
         return taken;
     }
@@ -143,7 +143,9 @@ final class RunDriver implements CoordinatorPort {
                 slots.heldCount(),
                 Math.max(0, machine.accepted()),
                 assignment.setup().train().device().key(),
-                !reportedWait.isEmpty() ? reportedWait.english() : plan == null ? "waiting for workers" : plan.reason());
+                !reportedWait.isEmpty()
+                        ? reportedWait.english()
+                        : plan == null ? "waiting for workers" : plan.reason());
     }
 
     /** Publishes changes to the feed, storage and parent. Called after each input. */
@@ -280,7 +282,7 @@ final class RunDriver implements CoordinatorPort {
             return;
         }
         stopRequested = true;
-        steps.add(new Step(new RunEvent.StopRequested(assignment.fence()), () -> {
+        steps.add(new JournalWrite(new RunEvent.StopRequested(assignment.fence()), () -> {
             stopPending = true;
             stopWhenDue();
         }));
@@ -545,12 +547,14 @@ final class RunDriver implements CoordinatorPort {
     }
 
     private void journalWhenRecorded() {
-        if (pendingPlan == null || pendingPlacements > 0 || durableStep < Math.min(submittedStep, pendingPlan.recordedThrough())) {
+        if (pendingPlan == null
+                || pendingPlacements > 0
+                || durableStep < Math.min(submittedStep, pendingPlan.recordedThrough())) {
             return;
         }
         GenerationPlan plan = pendingPlan;
         pendingPlan = null;
-        steps.add(new Step(new RunEvent.GenerationFormed(assignment.fence(), plan, feed.endpoint()), () -> {
+        steps.add(new JournalWrite(new RunEvent.GenerationFormed(assignment.fence(), plan, feed.endpoint()), () -> {
             log.info(
                     "run {} generation {}: {} from step {}, {}",
                     run,
@@ -631,7 +635,8 @@ final class RunDriver implements CoordinatorPort {
             return;
         }
         result = update;
-        steps.add(new Step(new RunEvent.Ended(assignment.fence(), step, completed, failure.english()), () -> {}));
+        steps.add(
+                new JournalWrite(new RunEvent.Ended(assignment.fence(), step, completed, failure.english()), () -> {}));
         roster.close(failure.isEmpty() ? "the run has ended" : "the run failed: " + failure.english());
     }
 }

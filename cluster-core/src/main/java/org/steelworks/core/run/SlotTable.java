@@ -104,7 +104,10 @@ final class SlotTable {
                 slot.transitionTo(Claim.FREE, nowNs);
             }
         }
-        long vacancies = limit - slots.values().stream().filter(s -> s.countsTowardsLimit(nowNs)).count();
+        long vacancies = limit
+                - slots.values().stream()
+                        .filter(s -> s.countsTowardsLimit(nowNs))
+                        .count();
         for (Slot slot : inOrder()) {
             if (vacancies > 0 && slot.claim == Claim.FREE) {
                 slot.transitionTo(Claim.ASKED, nowNs);
@@ -125,7 +128,8 @@ final class SlotTable {
     List<ActorRef<ToSlot>> surplus(int limit, Set<WorkerId> holders, long nowNs) {
         List<Slot> held = new ArrayList<>(
                 inOrder().stream().filter(slot -> slot.claim == Claim.HELD).toList());
-        long activeCount = held.stream().filter(slot -> slot.countsTowardsLimit(nowNs)).count();
+        long activeCount =
+                held.stream().filter(slot -> slot.countsTowardsLimit(nowNs)).count();
         List<ActorRef<ToSlot>> surplus = new ArrayList<>();
         int holderCount = (int) held.stream()
                 .filter(slot -> holders.contains(slot.worker) && slot.countsTowardsLimit(nowNs))

@@ -9,12 +9,12 @@ final class BlockWindow {
     /** The number of steps to prefetch after the current one. */
     private static final int BLOCKS_AHEAD = 2;
 
-    private final Seat context;
+    private final MemberContext context;
     private final StepPort port;
     /** Leaves whose tokens are in memory, by step. */
     private final NavigableMap<Long, BitSet> blocks = new TreeMap<>();
 
-    BlockWindow(Seat context, StepPort port) {
+    BlockWindow(MemberContext context, StepPort port) {
         this.context = context;
         this.port = port;
     }
@@ -27,7 +27,8 @@ final class BlockWindow {
     boolean arePresent() {
         BitSet present = blocks.get(context.current().step);
         return present != null
-                && present.nextClearBit(context.range().from()) >= context.range().to();
+                && present.nextClearBit(context.range().from())
+                        >= context.range().to();
     }
 
     /** Returns false for a block outside the window, which is ignored. */

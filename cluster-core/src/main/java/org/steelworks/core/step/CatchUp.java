@@ -8,13 +8,13 @@ import org.steelworks.core.generation.Generation;
 
 /** Brings a member's buckets to the base of a new generation: loads them from the checkpoint, or asks peers for them. */
 final class CatchUp {
-    private final Seat context;
+    private final MemberContext context;
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final RepairTimer repair;
     private final StepPort port;
 
-    CatchUp(Seat context, StepProgress progress, BucketVersions buckets, RepairTimer repair, StepPort port) {
+    CatchUp(MemberContext context, StepProgress progress, BucketVersions buckets, RepairTimer repair, StepPort port) {
         this.context = context;
         this.progress = progress;
         this.buckets = buckets;

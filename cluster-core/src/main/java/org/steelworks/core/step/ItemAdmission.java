@@ -4,12 +4,12 @@ import org.steelworks.core.step.StepMachine.Phase;
 
 /** Decides which items from peers a member accepts, and lists those that it still waits for. */
 final class ItemAdmission {
-    private final Seat context;
+    private final MemberContext context;
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final Reductions reductions;
 
-    ItemAdmission(Seat context, StepProgress progress, BucketVersions buckets, Reductions reductions) {
+    ItemAdmission(MemberContext context, StepProgress progress, BucketVersions buckets, Reductions reductions) {
         this.context = context;
         this.progress = progress;
         this.buckets = buckets;
@@ -19,7 +19,8 @@ final class ItemAdmission {
     /** See {@link StepMachine#claim}. */
     boolean claim(int peer, Item item, Phase phase) {
         int b = item.bucket();
-        boolean inWindow = item.step() == context.current().step || (item.step() == context.next().step && context.isPrepared());
+        boolean inWindow =
+                item.step() == context.current().step || (item.step() == context.next().step && context.isPrepared());
         return switch (item.kind()) {
             case GRADIENT -> inWindow && reductions.acceptsRoot(peer, item);
             case REDUCED ->
@@ -64,8 +65,10 @@ final class ItemAdmission {
                 ? !buckets.hasWeights(b, progress.decided())
                 : buckets.weights(b) < progress.decided() && !context.isPrepared();
         // A pending update produces these weights itself, and would be applied on top of the received ones.
-        boolean forDecidedStep = item.step() == progress.decided() && lacks && !buckets.isUpdating(b) && !buckets.isLoading(b);
-        boolean forCurrentStep = item.step() == context.current().step && context.isPrepared() && !buckets.hasWeights(b, item.step());
+        boolean forDecidedStep =
+                item.step() == progress.decided() && lacks && !buckets.isUpdating(b) && !buckets.isLoading(b);
+        boolean forCurrentStep =
+                item.step() == context.current().step && context.isPrepared() && !buckets.hasWeights(b, item.step());
         boolean accepted = !buckets.isDraining() && (forDecidedStep || forCurrentStep) && !context.keeps(b);
         if (accepted) {
             buckets.invalidate(b);

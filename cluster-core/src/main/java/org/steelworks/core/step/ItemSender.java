@@ -6,17 +6,17 @@ import java.util.Set;
 
 /** Sends a member's Prepared and its new weights to peers, and sends items again when a peer asks for them. */
 final class ItemSender {
-    private final Seat context;
+    private final MemberContext context;
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final StepPort port;
-    private final EarlyAsks deferredRequests = new EarlyAsks();
+    private final DeferredRequests deferredRequests = new DeferredRequests();
     /** Weights that the running update has already finished. */
     private final Set<Item> updated = new HashSet<>();
 
     private Prepared lastPrepared;
 
-    ItemSender(Seat context, StepProgress progress, BucketVersions buckets, StepPort port) {
+    ItemSender(MemberContext context, StepProgress progress, BucketVersions buckets, StepPort port) {
         this.context = context;
         this.progress = progress;
         this.buckets = buckets;
@@ -85,7 +85,8 @@ final class ItemSender {
         return switch (item.kind()) {
             case GRADIENT -> context.current().ownRoots.contains(item);
             case REDUCED ->
-                item.step() == context.current().step && context.current().reduced.get(b);
+                item.step() == context.current().step
+                        && context.current().reduced.get(b);
             case WEIGHTS -> updated.contains(item) || (buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b));
             case STATE -> buckets.hasState(b, item.step()) && !buckets.isUpdating(b);
             case PREPARED -> false;

@@ -45,7 +45,8 @@ public final class OutcomeRule {
             int metricsPerLeaf = leaves.figuresPerLeaf();
             if (metricsPerLeaf > 0) {
                 figures = figures.length == 0 ? new double[metricsPerLeaf * losses.length] : figures;
-                System.arraycopy(leaves.figures(), 0, figures, metricsPerLeaf * share.firstLeaf(), leaves.figures().length);
+                System.arraycopy(
+                        leaves.figures(), 0, figures, metricsPerLeaf * share.firstLeaf(), leaves.figures().length);
             }
             System.arraycopy(leaves.losses(), 0, losses, share.firstLeaf(), leaves.losses().length);
             targets += Arrays.stream(leaves.targets()).sum();

@@ -12,7 +12,7 @@ import org.steelworks.core.leaf.LeafTree;
  * relay, finishes the tree of each bucket whose primary it is, and forwards reduced buckets to their holders.
  */
 final class Reductions {
-    private final Seat context;
+    private final MemberContext context;
     private final int buckets;
     private final StepPort port;
     /** The number of reductions running on the device. They sum in place in the buffers of received roots. */
@@ -20,7 +20,7 @@ final class Reductions {
     /** The number of running reductions from older generations. No root may be accepted until they finish. */
     private int stale;
 
-    Reductions(Seat context, int buckets, StepPort port) {
+    Reductions(MemberContext context, int buckets, StepPort port) {
         this.context = context;
         this.buckets = buckets;
         this.port = port;
@@ -160,7 +160,8 @@ final class Reductions {
             addMissing(missing, bucket, sum.parts());
         }
         if (!primary && context.holds(bucket) && !context.current().reduced.get(bucket)) {
-            missing.add(context.exchange().sender(context.index(), bucket), Item.reduced(context.current().step, bucket));
+            missing.add(
+                    context.exchange().sender(context.index(), bucket), Item.reduced(context.current().step, bucket));
         }
     }
 

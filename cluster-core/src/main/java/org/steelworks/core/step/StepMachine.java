@@ -53,12 +53,12 @@ public final class StepMachine {
     private final StepSpec spec;
     private final OutcomeRule outcomes;
     private final StepPort port;
-    private final Seat context = new Seat();
+    private final MemberContext context = new MemberContext();
     private final RepairTimer repair = new RepairTimer();
     private final UnrecordedSteps unrecorded = new UnrecordedSteps();
     private final WeightDigests digests = new WeightDigests();
-    private final ValidationTurn validation = new ValidationTurn();
-    private final SnapshotTurn snapshots = new SnapshotTurn();
+    private final ValidationTracker validation = new ValidationTracker();
+    private final SnapshotTracker snapshots = new SnapshotTracker();
     private final BucketVersions buckets;
     private final StepProgress progress;
     private final CatchUp catchUp;
@@ -217,7 +217,8 @@ public final class StepMachine {
         enter(decided >= plan.lastStep() ? Phase.FINISHING : Phase.STEPPING);
         port.report(new StepNotice.Ready(generation()));
         // Joining members copy state from their peers, so check that the existing replicas agree.
-        boolean compareReplicas = plan.base().source() == Base.Source.MEMBERS && context.members() > 1 && phase == Phase.STEPPING;
+        boolean compareReplicas =
+                plan.base().source() == Base.Source.MEMBERS && context.members() > 1 && phase == Phase.STEPPING;
         digest(progress.isDigested(spec) || compareReplicas);
         // A recorded step was already validated. The initial weights count as validated once step 1 is recorded.
         boolean unrecordedBase = decided == 0
@@ -275,7 +276,8 @@ public final class StepMachine {
 
     private void scheduleValidation(boolean unrecorded) {
         boolean due = unrecorded && spec.validationDue().test(progress.decided());
-        validation.assign(due ? ValidationLosses.share(spec.validationBatches(), context.index(), context.members()) : null);
+        validation.assign(
+                due ? ValidationLosses.share(spec.validationBatches(), context.index(), context.members()) : null);
     }
 
     /** Starts a due validation once all weights are at the decided step. */
@@ -309,7 +311,8 @@ public final class StepMachine {
             digests.clear();
             return;
         }
-        IntStream copies = buckets.statesOf(progress.decided()).stream().filter(b -> context.primary(b) != context.index());
+        IntStream copies =
+                buckets.statesOf(progress.decided()).stream().filter(b -> context.primary(b) != context.index());
         port.digestWeights(generation(), progress.decided(), digests.begin(context.primaryBuckets(), copies));
     }
 
@@ -672,8 +675,8 @@ public final class StepMachine {
 
     private StepNotice.Heartbeat heartbeat() {
         Progress device = port.progress();
-        boolean stepping =
-                phase == Phase.STEPPING && context.current().step <= context.plan().lastStep();
+        boolean stepping = phase == Phase.STEPPING
+                && context.current().step <= context.plan().lastStep();
         if (device.activity() == Activity.IDLE && waitsForSnapshot()) {
             device = device.withActivity(Activity.SAVING);
         } else if (device.activity() == Activity.IDLE && stepping && !blocks.arePresent()) {

@@ -11,7 +11,7 @@ import org.steelworks.core.generation.StopReport;
 final class StepProgress {
     private final BucketVersions buckets;
     private final UnrecordedSteps unrecorded;
-    private final ValidationTurn validation;
+    private final ValidationTracker validation;
     private final StepPort port;
 
     private long decided = -1;
@@ -26,7 +26,7 @@ final class StepProgress {
     /** The checkpoint or initial weights that buckets were last loaded from, or null. */
     private Base loadedFrom;
 
-    StepProgress(BucketVersions buckets, UnrecordedSteps unrecorded, ValidationTurn validation, StepPort port) {
+    StepProgress(BucketVersions buckets, UnrecordedSteps unrecorded, ValidationTracker validation, StepPort port) {
         this.buckets = buckets;
         this.unrecorded = unrecorded;
         this.validation = validation;
@@ -85,7 +85,8 @@ final class StepProgress {
         long target = base.step();
         boolean fromMembers = base.source() == Base.Source.MEMBERS;
         Decision baseDecision = plan.decision();
-        boolean missedDecision = !outdated && decided == target - 1 && prepared == target && preparedIn == plan.decidedIn();
+        boolean missedDecision =
+                !outdated && decided == target - 1 && prepared == target && preparedIn == plan.decidedIn();
         if (fromMembers && missedDecision && baseDecision != null) {
             apply(StableStep.unmeasured(baseDecision), buckets.statesOf(decided));
             decidedIn = plan.decidedIn();

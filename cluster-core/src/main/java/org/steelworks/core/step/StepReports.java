@@ -11,11 +11,11 @@ final class StepReports {
     private static final int SPEED_REPORT_INTERVAL = 4;
 
     private final StepSpec spec;
-    private final Seat context;
+    private final MemberContext context;
     private final StepProgress progress;
     private final UnrecordedSteps unrecorded;
     private final WeightDigests digests;
-    private final ValidationTurn validation;
+    private final ValidationTracker validation;
     private final StepPort port;
     /** The shortest time that the leaves of a step took since the last report. */
     private long leavesNs = Long.MAX_VALUE;
@@ -24,11 +24,11 @@ final class StepReports {
 
     StepReports(
             StepSpec spec,
-            Seat context,
+            MemberContext context,
             StepProgress progress,
             UnrecordedSteps unrecorded,
             WeightDigests digests,
-            ValidationTurn validation,
+            ValidationTracker validation,
             StepPort port) {
         this.spec = spec;
         this.context = context;
@@ -47,7 +47,8 @@ final class StepReports {
     void computed(long durationNs) {
         // Member 0 reports its data wait as part of its stable steps.
         if (context.index() != 0 && context.current().blocksWaitNs > 0) {
-            port.report(new StepNotice.Waited(context.generation(), context.current().step, context.current().blocksWaitNs));
+            port.report(new StepNotice.Waited(
+                    context.generation(), context.current().step, context.current().blocksWaitNs));
         }
         leavesNs = Math.min(leavesNs, durationNs);
         if (context.members() > 1 && context.current().step % SPEED_REPORT_INTERVAL == 0) {
@@ -91,7 +92,10 @@ final class StepReports {
         if (!context.current().reportedNonFinite) {
             context.current().reportedNonFinite = true;
             port.report(new StepNotice.NonFinite(
-                    context.generation(), context.current().step, outcome.decision().gradientDigest(), outcome.reason()));
+                    context.generation(),
+                    context.current().step,
+                    outcome.decision().gradientDigest(),
+                    outcome.reason()));
         }
     }
 

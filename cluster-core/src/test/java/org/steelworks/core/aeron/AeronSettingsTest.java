@@ -36,12 +36,13 @@ class AeronSettingsTest {
 
     @Test
     void shouldRefuseWhatAeronWouldRefuse() {
-        assertThatThrownBy(() -> Station.settings(FOLDER, "ipc-term = 5 MiB")).hasMessageContaining("ipc-term");
-        assertThatThrownBy(() -> Station.settings(FOLDER, "udp-mtu = 1400")).hasMessageContaining("udp-mtu");
-        assertThatThrownBy(() -> Station.settings(FOLDER, "ipc-term = 64 KiB")).hasMessageContaining("ipc-mtu");
-        assertThatThrownBy(() -> Station.settings(FOLDER, "queued-items = 0")).hasMessageContaining("queued-items");
-        assertThatThrownBy(() -> Station.settings(FOLDER, "reopen-last = 1 ms")).hasMessageContaining("reopen-last");
-        assertThatThrownBy(() -> Station.settings(FOLDER, "client-timeout = 1 s"))
+        assertThatThrownBy(() -> TestPeer.settings(FOLDER, "ipc-term = 5 MiB")).hasMessageContaining("ipc-term");
+        assertThatThrownBy(() -> TestPeer.settings(FOLDER, "udp-mtu = 1400")).hasMessageContaining("udp-mtu");
+        assertThatThrownBy(() -> TestPeer.settings(FOLDER, "ipc-term = 64 KiB")).hasMessageContaining("ipc-mtu");
+        assertThatThrownBy(() -> TestPeer.settings(FOLDER, "queued-items = 0")).hasMessageContaining("queued-items");
+        assertThatThrownBy(() -> TestPeer.settings(FOLDER, "reopen-last = 1 ms"))
+                .hasMessageContaining("reopen-last");
+        assertThatThrownBy(() -> TestPeer.settings(FOLDER, "client-timeout = 1 s"))
                 .hasMessageContaining("client-timeout");
     }
 }

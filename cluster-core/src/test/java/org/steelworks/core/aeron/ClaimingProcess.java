@@ -19,7 +19,7 @@ final class ClaimingProcess {
     private ClaimingProcess() {}
 
     static FrameKey key(int index) {
-        return FrameKey.prepared(Station.RUN, Station.GENERATION, 1, index);
+        return FrameKey.prepared(TestPeer.RUN, TestPeer.GENERATION, 1, index);
     }
 
     public static void main(String[] arguments) throws Exception {
@@ -42,7 +42,7 @@ final class ClaimingProcess {
         while (publication.tryClaim(FrameEncoder.HEADER_LENGTH + BYTES, claim) < 0) {
             Thread.onSpinWait();
         }
-        ByteBuffer payload = Station.bytes(BYTES, index);
+        ByteBuffer payload = TestPeer.bytes(BYTES, index);
         claim.buffer().putBytes(claim.offset() + FrameEncoder.HEADER_LENGTH, payload, 0, BYTES);
         new FrameEncoder().encode(claim.buffer(), claim.offset(), key(index), BYTES, 0, BYTES);
         return claim;

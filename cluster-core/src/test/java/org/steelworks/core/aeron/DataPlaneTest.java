@@ -2,10 +2,10 @@ package org.steelworks.core.aeron;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.steelworks.core.aeron.Station.GENERATION;
-import static org.steelworks.core.aeron.Station.RUN;
-import static org.steelworks.core.aeron.Station.await;
-import static org.steelworks.core.aeron.Station.bytes;
+import static org.steelworks.core.aeron.TestPeer.GENERATION;
+import static org.steelworks.core.aeron.TestPeer.RUN;
+import static org.steelworks.core.aeron.TestPeer.await;
+import static org.steelworks.core.aeron.TestPeer.bytes;
 
 import io.aeron.Aeron;
 import io.aeron.ExclusivePublication;
@@ -59,9 +59,9 @@ class DataPlaneTest {
     @ValueSource(booleans = {false, true})
     void shouldCarryLargeAndSmallItemsUnchanged(boolean udp) {
         start("force-udp = " + udp);
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         Map<FrameKey, ByteBuffer> items = Map.of(
                 reduced(0), bytes(LARGE, 1),
                 reduced(1), bytes(0, 2),
@@ -84,9 +84,9 @@ class DataPlaneTest {
     @ValueSource(strings = {"share-memory = on", "share-memory = off", "force-udp = on"})
     void shouldSendOnlyTheLocationIfThePeerSharesMemory(String setting) {
         start(setting);
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         ByteBuffer payload = sender.plane().memory().allocate(LARGE);
         payload.put(0, bytes(LARGE, 7), 0, LARGE);
         receiver.expect(reduced(0), LARGE);
@@ -107,9 +107,9 @@ class DataPlaneTest {
     @Test
     void shouldDropAnInvalidatedItemAndAcceptItsResend() {
         start();
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         ByteBuffer payload = sender.plane().memory().allocate(LARGE);
         receiver.expect(reduced(0), LARGE);
         receiver.expect(reduced(1), LARGE);
@@ -140,9 +140,9 @@ class DataPlaneTest {
                 random,
                 Map.of(Fate.DROP, 0.05, Fate.DUPLICATE, 0.05, Fate.DELAY, 0.05, Fate.CORRUPT, 0.05),
                 TimeUnit.MILLISECONDS.toNanos(2));
-        Station sender = station("a", 1, link);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, link);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         ByteBuffer payload = bytes(LARGE, 5);
         int items = 3;
 
@@ -154,7 +154,8 @@ class DataPlaneTest {
         await(
                 "repair",
                 () -> {
-                    if (System.nanoTime() - nextRequestNs[0] > 0 && sender.plane().queued(receiver.name()) == 0) {
+                    if (System.nanoTime() - nextRequestNs[0] > 0
+                            && sender.plane().queued(receiver.name()) == 0) {
                         receiver.requestMissing(sender);
                         nextRequestNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50);
                     }
@@ -179,9 +180,9 @@ class DataPlaneTest {
     @Faults(45)
     void shouldReportAndBoundWhatWaitsForAReaderThatDoesNotRead(boolean udp) {
         start("force-udp = " + udp, "queued-items = 8");
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         ByteBuffer payload = bytes(1 << 20, 6);
         int accepted = 0;
         SendResult result = SendResult.SENT;
@@ -207,9 +208,9 @@ class DataPlaneTest {
     @Test
     void shouldDropAndCountOtherRunsEndedGenerationsAndUnwantedItems() {
         start();
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         FrameKey otherRun = FrameKey.reduced(RUN + 1, GENERATION, 9, 0, 0);
         FrameKey old = FrameKey.reduced(RUN, GENERATION - 1, 9, 0, 0);
         receiver.expect(otherRun, 10);
@@ -232,9 +233,9 @@ class DataPlaneTest {
     @Test
     void shouldDropQueuedItemsOfOldGenerationsAndNotifyListeners() {
         start();
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         FrameKey next = FrameKey.reduced(RUN, GENERATION + 1, 9, 0, 0);
         receiver.expect(reduced(0), LARGE);
         receiver.expect(next, 10);
@@ -255,13 +256,13 @@ class DataPlaneTest {
     void shouldAcceptOnlyRemoteFramesEncryptedWithTheClusterSecret() throws Exception {
         Path key = Files.writeString(folder.resolve("data.key"), "0123456789abcdef0123456789abcdef");
         start("force-udp = on", "key-file = \"" + key + "\"");
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station outsider = Station.open(
-                "c", 3, Station.settings(folder, "force-udp = on"), driver.driverFolder(), LinkFaults.NONE);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer outsider = TestPeer.open(
+                "c", 3, TestPeer.settings(folder, "force-udp = on"), driver.driverFolder(), LinkFaults.NONE);
         open.add(outsider);
-        Station.connect(sender, receiver);
-        Station.connect(outsider, receiver);
+        TestPeer.connect(sender, receiver);
+        TestPeer.connect(outsider, receiver);
         ByteBuffer validPayload = bytes(LARGE, 12);
         receiver.expect(reduced(0), LARGE);
         receiver.expect(reduced(1), 1000);
@@ -282,10 +283,10 @@ class DataPlaneTest {
     @Test
     void shouldRefuseSendersBeyondTheSessionLimit() {
         start("force-udp = on", "stream-sessions = 1");
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station extraSender = station("c", 3, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer extraSender = station("c", 3, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
 
         extraSender.plane().connect(receiver.name(), receiver.plane().endpoint());
         await("the refusal", () -> driver.errors() > 0, sender, receiver, extraSender);
@@ -300,9 +301,9 @@ class DataPlaneTest {
     @Faults(47)
     void shouldRefuseAndCountGarbage(Random random) throws Exception {
         start("force-udp = on");
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         String[] address = receiver.plane().endpoint().udp().split(":");
         long before = driver.invalidPackets();
 
@@ -334,9 +335,9 @@ class DataPlaneTest {
     @Test
     void shouldReachAPeerRestartedAfterACrash() {
         start("queued-items = 4");
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station killed = station("b", StreamPlan.inboxStream(2, 0), LinkFaults.NONE);
-        Station.connect(sender, killed);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer killed = station("b", StreamPlan.inboxStream(2, 0), LinkFaults.NONE);
+        TestPeer.connect(sender, killed);
         ByteBuffer payload = bytes(1 << 20, 12);
         int bucket = 0;
         while (sender.send(killed, reduced(bucket), payload) == SendResult.SENT) {
@@ -344,9 +345,9 @@ class DataPlaneTest {
             bucket++;
         }
 
-        Station restarted = station("b", StreamPlan.inboxStream(2, 1), LinkFaults.NONE);
+        TestPeer restarted = station("b", StreamPlan.inboxStream(2, 1), LinkFaults.NONE);
         restarted.expect(reduced(1), payload.capacity());
-        Station.connect(sender, restarted);
+        TestPeer.connect(sender, restarted);
 
         assertThat(sender.outcomes()).filteredOn(end -> end == Outcome.DROPPED).hasSize(4);
         assertThat(sender.plane().queued(restarted.name())).isZero();
@@ -357,15 +358,15 @@ class DataPlaneTest {
     @Test
     void shouldReportNotConnectedUntilASubscriberReturns() {
         start("reopen-first = 20 ms", "reopen-last = 50 ms");
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station early = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, early);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer early = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, early);
         early.close();
         await("the loss of the reader", () -> !sender.plane().connected(early.name()), sender);
         assertThat(sender.send(early, reduced(0), bytes(10, 13))).isEqualTo(SendResult.NOT_CONNECTED);
         await("a new try", () -> sender.plane().counters().get(Counter.REOPENED) > 1, sender);
 
-        Station late = station("b", 2, LinkFaults.NONE);
+        TestPeer late = station("b", 2, LinkFaults.NONE);
         late.expect(reduced(0), 10);
         await("the reader", () -> sender.plane().connected(late.name()), sender, late);
         assertThat(sender.send(late, reduced(0), bytes(10, 13))).isEqualTo(SendResult.SENT);
@@ -375,10 +376,10 @@ class DataPlaneTest {
     @Test
     void shouldAnswerClosedForAPeerThatIsUnknownOrDisconnected() {
         start();
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
         assertThat(sender.send(receiver, reduced(0), bytes(1, 1))).isEqualTo(SendResult.CLOSED);
-        Station.connect(sender, receiver);
+        TestPeer.connect(sender, receiver);
         receiver.expect(reduced(0), 1);
         sender.send(receiver, reduced(0), bytes(1, 1));
 
@@ -391,8 +392,8 @@ class DataPlaneTest {
     @Test
     void shouldConnectAfterDisconnectingInTheMiddleOfOpening() {
         start();
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
         for (int i = 0; i < 5; i++) {
             sender.plane().connect(receiver.name(), receiver.plane().endpoint());
             for (int j = 0; j < i; j++) {
@@ -401,7 +402,7 @@ class DataPlaneTest {
             sender.plane().revoke(receiver.name());
         }
 
-        Station.connect(sender, receiver);
+        TestPeer.connect(sender, receiver);
         receiver.expect(reduced(0), 10);
         sender.send(receiver, reduced(0), bytes(10, 15));
         await("the item", () -> receiver.has(reduced(0)), sender, receiver);
@@ -411,11 +412,11 @@ class DataPlaneTest {
     @Test
     void shouldContinueWhenTheDriverRefusesOnePeersStream() {
         start("reopen-first = 10 ms", "reopen-last = 10 ms");
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
         PeerId nowhere = new PeerId("nowhere");
         sender.plane().connect(nowhere, new Endpoint("machine-2", 3, "127.0.0.1:99999"));
-        Station.connect(sender, receiver);
+        TestPeer.connect(sender, receiver);
 
         await("refusals", () -> driver.errors() > 2, sender, receiver);
 
@@ -429,9 +430,9 @@ class DataPlaneTest {
     @Test
     void shouldPropagateSinkExceptions() {
         start();
-        Station sender = station("a", 1, LinkFaults.NONE);
-        Station receiver = station("b", 2, LinkFaults.NONE);
-        Station.connect(sender, receiver);
+        TestPeer sender = station("a", 1, LinkFaults.NONE);
+        TestPeer receiver = station("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
         receiver.poison(new IllegalStateException("no memory for it"));
         sender.send(receiver, reduced(0), bytes(10, 14));
 
@@ -441,7 +442,7 @@ class DataPlaneTest {
     @Test
     void shouldFailClearlyWhenTheDriverIsGone() {
         start("driver-timeout = 1500 ms");
-        Station station = station("a", 1, LinkFaults.NONE);
+        TestPeer station = station("a", 1, LinkFaults.NONE);
         driver.close();
 
         assertThatThrownBy(() -> await("the loss", () -> false, station))
@@ -456,13 +457,13 @@ class DataPlaneTest {
     }
 
     private void start(String... keys) {
-        settings = Station.settings(folder, keys);
+        settings = TestPeer.settings(folder, keys);
         driver = MediaDriverOwner.start(settings, "node-1", StreamPlan.sharedMemoryBytes(2, 0, settings));
         open.add(driver);
     }
 
-    private Station station(String name, int stream, LinkFaults faults) {
-        Station station = Station.open(name, stream, settings, driver.driverFolder(), faults);
+    private TestPeer station(String name, int stream, LinkFaults faults) {
+        TestPeer station = TestPeer.open(name, stream, settings, driver.driverFolder(), faults);
         open.add(station);
         return station;
     }
@@ -472,7 +473,7 @@ class DataPlaneTest {
     }
 
     /** Sends random bytes over a valid Aeron stream. */
-    private void forge(Station receiver, Random random, int frames) {
+    private void forge(TestPeer receiver, Random random, int frames) {
         Endpoint endpoint = receiver.plane().endpoint();
         try (Aeron client = Aeron.connect(new Aeron.Context()
                         .aeronDirectoryName(driver.driverFolder().toString()));

@@ -38,7 +38,7 @@ class DriverClockTest {
 
     @Test
     void shouldBeUsedByARealDriver() throws Exception {
-        AeronSettings settings = Station.settings(folder);
+        AeronSettings settings = TestPeer.settings(folder);
         try (MediaDriverOwner driver = MediaDriverOwner.start(settings, "clock", 0)) {
             assertThat(Files.exists(driver.driverFolder().resolveSibling("clock")))
                     .isTrue();

@@ -56,15 +56,15 @@ class DriverKillSystemTest {
 
     @Test
     void shouldLoseTheDataPlaneWhenItsDriverIsKilledAndCleanUpAtTheNextStart() throws Exception {
-        AeronSettings settings = Station.settings(folder, "driver-timeout = 2 s");
-        Station first = Station.open("a", 1, settings, driverFolder, LinkFaults.NONE);
-        Station second = Station.open("b", 2, settings, driverFolder, LinkFaults.NONE);
-        Station.connect(first, second);
+        AeronSettings settings = TestPeer.settings(folder, "driver-timeout = 2 s");
+        TestPeer first = TestPeer.open("a", 1, settings, driverFolder, LinkFaults.NONE);
+        TestPeer second = TestPeer.open("b", 2, settings, driverFolder, LinkFaults.NONE);
+        TestPeer.connect(first, second);
         long killedNs = System.nanoTime();
 
         process.destroyForcibly();
 
-        assertThatThrownBy(() -> Station.await("the loss", () -> false, first, second))
+        assertThatThrownBy(() -> TestPeer.await("the loss", () -> false, first, second))
                 .isInstanceOf(DataPlaneLost.class)
                 .hasMessageContaining(driverFolder.toString());
         assertThat(System.nanoTime() - killedNs).isLessThan(TimeUnit.SECONDS.toNanos(10));

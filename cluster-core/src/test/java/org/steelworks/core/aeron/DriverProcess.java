@@ -8,7 +8,7 @@ final class DriverProcess {
     private DriverProcess() {}
 
     public static void main(String[] arguments) throws Exception {
-        try (MediaDriverOwner driver = MediaDriverOwner.start(Station.settings(Path.of(arguments[0])), "node-1", 1)) {
+        try (MediaDriverOwner driver = MediaDriverOwner.start(TestPeer.settings(Path.of(arguments[0])), "node-1", 1)) {
             System.out.write((driver.driverFolder() + "\n").getBytes(StandardCharsets.UTF_8));
             System.out.flush();
             while (System.in.read() >= 0) {

@@ -15,7 +15,7 @@ import org.steelworks.core.aeron.DataPlaneCounters.Counter;
 import org.steelworks.core.frame.FrameEncoder;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameRefusal;
-import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.frame.LocationFrame;
 
 class FrameReceiverTest {
     private static final long RUN = 3;
@@ -145,7 +145,7 @@ class FrameReceiverTest {
     void shouldGiveUpAnItemThatMovedBeforeItWasCopied() {
         receiver.accept(RUN, 1);
         ByteBuffer buffer = shared();
-        PlaceFrame location = memory.find(buffer, 0, TOTAL);
+        LocationFrame location = memory.find(buffer, 0, TOTAL);
         receiveChunk(key(1, 0), TOTAL, 0, 10);
         memory.invalidate(buffer);
 
@@ -160,10 +160,11 @@ class FrameReceiverTest {
     @Test
     void shouldRejectALocationBeyondTheEndOfTheFile() {
         receiver.accept(RUN, 1);
-        PlaceFrame location = memory.find(shared(), 0, TOTAL);
+        LocationFrame location = memory.find(shared(), 0, TOTAL);
 
         for (long offset : new long[] {(location.offset() + 1) << 20, 1L << 32, Long.MAX_VALUE}) {
-            PlaceFrame beyond = new PlaceFrame(location.pid(), location.start(), location.file(), offset, location.edition());
+            LocationFrame beyond =
+                    new LocationFrame(location.pid(), location.start(), location.file(), offset, location.edition());
             assertThat(receiveLocation(key(1, 0), beyond)).isFalse();
         }
 
@@ -189,12 +190,12 @@ class FrameReceiverTest {
     }
 
     private ByteBuffer shared() {
-        return memory.allocate(TOTAL).put(Station.bytes(TOTAL, 3)).flip();
+        return memory.allocate(TOTAL).put(TestPeer.bytes(TOTAL, 3)).flip();
     }
 
-    private boolean receiveLocation(FrameKey key, PlaceFrame location) {
-        UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + PlaceFrame.LENGTH]);
-        frame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), PlaceFrame.LENGTH);
+    private boolean receiveLocation(FrameKey key, LocationFrame location) {
+        UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + LocationFrame.LENGTH]);
+        frame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), LocationFrame.LENGTH);
         new FrameEncoder().encodeLocation(frame, 0, key, TOTAL);
         return receiver.handleFrame(frame, 0, frame.capacity());
     }

@@ -67,7 +67,7 @@ class MediaDriverOwnerTest {
     @ParameterizedTest
     @ValueSource(strings = {"1100 ms", "15 s", "10 m"})
     void shouldStartWithAnyClientTimeout(String clientTimeout) {
-        AeronSettings settings = Station.settings(folder, "client-timeout = " + clientTimeout);
+        AeronSettings settings = TestPeer.settings(folder, "client-timeout = " + clientTimeout);
 
         try (MediaDriverOwner owner = MediaDriverOwner.start(settings, "node-1", 1)) {
             assertThat(owner.driverFolder()).isDirectory();
@@ -95,7 +95,7 @@ class MediaDriverOwnerTest {
 
             assertThat(usedBytes)
                     .isPositive()
-                    .isLessThanOrEqualTo(StreamPlan.sharedMemoryBytes(1, 0, Station.settings(folder)));
+                    .isLessThanOrEqualTo(StreamPlan.sharedMemoryBytes(1, 0, TestPeer.settings(folder)));
         }
     }
 
@@ -103,7 +103,7 @@ class MediaDriverOwnerTest {
     void shouldSayWhichFolderCannotBeUsed() {
         Path absent = folder.resolve("absent");
 
-        assertThatThrownBy(() -> MediaDriverOwner.start(Station.settings(absent), "node-1", 1))
+        assertThatThrownBy(() -> MediaDriverOwner.start(TestPeer.settings(absent), "node-1", 1))
                 .isInstanceOf(MediaDriverRefused.class)
                 .hasMessageContaining("steel.aeron.folder");
     }
@@ -136,7 +136,7 @@ class MediaDriverOwnerTest {
     }
 
     private MediaDriverOwner start(long neededBytes) {
-        return MediaDriverOwner.start(Station.settings(folder), "node-1", neededBytes);
+        return MediaDriverOwner.start(TestPeer.settings(folder), "node-1", neededBytes);
     }
 
     private Path folderOf(long pid, long start) throws IOException {

@@ -1,8 +1,8 @@
 package org.steelworks.core.aeron;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.core.aeron.Station.GENERATION;
-import static org.steelworks.core.aeron.Station.RUN;
+import static org.steelworks.core.aeron.TestPeer.GENERATION;
+import static org.steelworks.core.aeron.TestPeer.RUN;
 
 import io.aeron.Aeron;
 import java.nio.ByteBuffer;
@@ -33,11 +33,11 @@ class PeerLinkTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldRollOverToANewStreamAtTheMaximumPosition(boolean udp) {
-        AeronSettings settings = Station.settings(folder, "force-udp = " + udp);
+        AeronSettings settings = TestPeer.settings(folder, "force-udp = " + udp);
         DataPlaneCounters counters = new DataPlaneCounters();
         List<Outcome> outcomes = new ArrayList<>();
         try (MediaDriverOwner driver = MediaDriverOwner.start(settings, "node-1", 1);
-                Station receiver = Station.open("b", 2, settings, driver.driverFolder(), LinkFaults.NONE);
+                TestPeer receiver = TestPeer.open("b", 2, settings, driver.driverFolder(), LinkFaults.NONE);
                 Aeron client = Aeron.connect(new Aeron.Context()
                         .aeronDirectoryName(driver.driverFolder().toString()))) {
             Endpoint local = new Endpoint("machine-1", 1, "127.0.0.1:0");
@@ -56,7 +56,7 @@ class PeerLinkTest {
             await("the last item", () -> receiver.has(key(ITEMS - 1)), link, receiver);
 
             for (int i = 0; i < ITEMS; i++) {
-                assertThat(receiver.received(key(i))).isEqualTo(Station.bytes(ITEM_BYTES, i));
+                assertThat(receiver.received(key(i))).isEqualTo(TestPeer.bytes(ITEM_BYTES, i));
             }
             link.close(true, System.nanoTime());
         }
@@ -67,10 +67,10 @@ class PeerLinkTest {
 
     @Test
     void shouldNotQueueTheSameItemTwice() {
-        AeronSettings settings = Station.settings(folder, "force-udp = true");
+        AeronSettings settings = TestPeer.settings(folder, "force-udp = true");
         List<Outcome> outcomes = new ArrayList<>();
         try (MediaDriverOwner driver = MediaDriverOwner.start(settings, "node-1", 1);
-                Station receiver = Station.open("b", 2, settings, driver.driverFolder(), LinkFaults.NONE);
+                TestPeer receiver = TestPeer.open("b", 2, settings, driver.driverFolder(), LinkFaults.NONE);
                 Aeron client = Aeron.connect(new Aeron.Context()
                         .aeronDirectoryName(driver.driverFolder().toString()))) {
             Endpoint local = new Endpoint("machine-1", 1, "127.0.0.1:0");
@@ -96,7 +96,7 @@ class PeerLinkTest {
     }
 
     private static PendingSend item(int number, List<Outcome> outcomes) {
-        ByteBuffer payload = Station.bytes(ITEM_BYTES, number);
+        ByteBuffer payload = TestPeer.bytes(ITEM_BYTES, number);
         return new PendingSend(key(number), payload, 0, ITEM_BYTES, (key, outcome) -> outcomes.add(outcome));
     }
 
@@ -104,8 +104,8 @@ class PeerLinkTest {
         return FrameKey.reduced(RUN, GENERATION, 9, 0, bucket);
     }
 
-    private static void await(String what, BooleanSupplier condition, PeerLink link, Station receiver) {
-        Station.await(
+    private static void await(String what, BooleanSupplier condition, PeerLink link, TestPeer receiver) {
+        TestPeer.await(
                 what,
                 () -> {
                     link.doWork(16, System.nanoTime());

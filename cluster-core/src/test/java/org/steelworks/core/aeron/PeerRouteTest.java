@@ -1,10 +1,10 @@
 package org.steelworks.core.aeron;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.core.aeron.Station.GENERATION;
-import static org.steelworks.core.aeron.Station.RUN;
-import static org.steelworks.core.aeron.Station.await;
-import static org.steelworks.core.aeron.Station.bytes;
+import static org.steelworks.core.aeron.TestPeer.GENERATION;
+import static org.steelworks.core.aeron.TestPeer.RUN;
+import static org.steelworks.core.aeron.TestPeer.await;
+import static org.steelworks.core.aeron.TestPeer.bytes;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,7 +37,7 @@ class PeerRouteTest {
 
     @BeforeEach
     void startDriver() {
-        driver = MediaDriverOwner.start(Station.settings(folder), "node-1", 0);
+        driver = MediaDriverOwner.start(TestPeer.settings(folder), "node-1", 0);
         open.add(driver);
     }
 
@@ -50,8 +50,8 @@ class PeerRouteTest {
 
     @Test
     void shouldSendBulkItemsOnceOverTcpAndReachARestartedWorkerOnItsPort() throws IOException {
-        Station a = worker("a", 1, 0, "tcp = on");
-        Station b = worker("b", 2, 0, "tcp = on");
+        TestPeer a = worker("a", 1, 0, "tcp = on");
+        TestPeer b = worker("b", 2, 0, "tcp = on");
         connectOverTcp(a, b);
 
         b.expect(key(1), ITEM);
@@ -65,7 +65,7 @@ class PeerRouteTest {
         assertThat(logSizes()).isNotEmpty().containsOnly((3 * 64 + 4) * 1024L);
 
         b.close();
-        Station restarted = worker("b", 3, port(b), "tcp = on");
+        TestPeer restarted = worker("b", 3, port(b), "tcp = on");
         connectOverTcp(a, restarted);
         restarted.plane().accept(RUN, GENERATION + 1);
         restarted.expect(key(2), ITEM);
@@ -77,11 +77,11 @@ class PeerRouteTest {
     /** A listener that never answers looks like a firewall that drops packets. */
     @Test
     void shouldUseUdpAtOnceWhileTcpIsSilentAndReturnToTcp() throws IOException {
-        Station a = worker("a", 1, 0, "tcp = on");
-        Station b;
+        TestPeer a = worker("a", 1, 0, "tcp = on");
+        TestPeer b;
         try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             b = worker("b", 2, silent.getLocalPort(), "tcp = on");
-            Station.connect(a, b);
+            TestPeer.connect(a, b);
             a.plane().expectBulk(Set.of(b.name()));
 
             transfer(a, b, 1);
@@ -99,9 +99,9 @@ class PeerRouteTest {
 
     @Test
     void shouldUseALargeUdpStreamIfTcpIsOff() {
-        Station a = worker("a", 1, 0, "tcp = off");
-        Station b = worker("b", 2, 0, "tcp = off");
-        Station.connect(a, b);
+        TestPeer a = worker("a", 1, 0, "tcp = off");
+        TestPeer b = worker("b", 2, 0, "tcp = off");
+        TestPeer.connect(a, b);
         a.plane().expectBulk(Set.of(b.name()));
         await("a large stream", () -> logSizes().contains((3 * 512 + 4) * 1024L), a, b);
 
@@ -114,15 +114,15 @@ class PeerRouteTest {
     @Test
     void shouldGiveUpAPartialItemWhenAnotherSenderCompletesIt() {
         LinkFaults losesTheEnd = (peer, key, offset) -> offset > 0 ? LinkFaults.Fate.DROP : LinkFaults.Fate.PASS;
-        Station lossy =
-                Station.worker("c", 3, 0, Station.settings(folder, "tcp = off"), driver.driverFolder(), losesTheEnd);
+        TestPeer lossy =
+                TestPeer.worker("c", 3, 0, TestPeer.settings(folder, "tcp = off"), driver.driverFolder(), losesTheEnd);
         open.add(lossy);
-        Station b = worker("b", 2, 0, "tcp = on");
-        Station.connect(lossy, b);
+        TestPeer b = worker("b", 2, 0, "tcp = on");
+        TestPeer.connect(lossy, b);
         int bucket = 0;
         for (String setting : List.of("tcp = on", "tcp = off")) {
-            Station a = worker("a" + ++bucket, 10 + bucket, 0, setting);
-            Station.connect(a, b);
+            TestPeer a = worker("a" + ++bucket, 10 + bucket, 0, setting);
+            TestPeer.connect(a, b);
             a.plane().expectBulk(Set.of(b.name()));
             await("the link", () -> a.plane().usesTcp(b.name()) || setting.endsWith("off"), a, b);
             FrameKey partial = FrameKey.weights(RUN, GENERATION, 9, 5, bucket);
@@ -137,13 +137,13 @@ class PeerRouteTest {
         }
     }
 
-    private static void connectOverTcp(Station from, Station to) {
-        Station.connect(from, to);
+    private static void connectOverTcp(TestPeer from, TestPeer to) {
+        TestPeer.connect(from, to);
         from.plane().expectBulk(Set.of(to.name()));
         await("TCP", () -> from.plane().usesTcp(to.name()), from, to);
     }
 
-    private static void transfer(Station from, Station to, int bucket) {
+    private static void transfer(TestPeer from, TestPeer to, int bucket) {
         to.expect(key(bucket), ITEM);
         assertThat(from.send(to, key(bucket), bytes(ITEM, bucket))).isEqualTo(SendResult.SENT);
         await("item " + bucket, () -> to.has(key(bucket)), from, to);
@@ -158,14 +158,14 @@ class PeerRouteTest {
         }
     }
 
-    private Station worker(String name, int stream, int port, String setting) {
-        Station station = Station.worker(
-                name, stream, port, Station.settings(folder, setting), driver.driverFolder(), LinkFaults.NONE);
+    private TestPeer worker(String name, int stream, int port, String setting) {
+        TestPeer station = TestPeer.worker(
+                name, stream, port, TestPeer.settings(folder, setting), driver.driverFolder(), LinkFaults.NONE);
         open.add(station);
         return station;
     }
 
-    private static int port(Station station) {
+    private static int port(TestPeer station) {
         return Integer.parseInt(
                 DataPort.portOf(station.plane().endpoint().udp()).substring(1));
     }

@@ -26,10 +26,10 @@ class SenderKillSystemTest {
 
     @Test
     void shouldNeverReadTheFrameThatAKilledSenderHadBegun() throws Exception {
-        AeronSettings settings = Station.settings(folder, "client-timeout = 1500 ms");
+        AeronSettings settings = TestPeer.settings(folder, "client-timeout = 1500 ms");
         try (MediaDriverOwner driver = MediaDriverOwner.start(settings, "node-1", 1);
-                Station reader = Station.open("a", 1, settings, driver.driverFolder(), LinkFaults.NONE);
-                Station other = Station.open("c", 3, settings, driver.driverFolder(), LinkFaults.NONE);
+                TestPeer reader = TestPeer.open("a", 1, settings, driver.driverFolder(), LinkFaults.NONE);
+                TestPeer other = TestPeer.open("c", 3, settings, driver.driverFolder(), LinkFaults.NONE);
                 Aeron watch = Aeron.connect(new Aeron.Context()
                         .aeronDirectoryName(driver.driverFolder().toString())
                         .epochClock(DriverClock.of(driver.driverFolder())))) {
@@ -40,24 +40,24 @@ class SenderKillSystemTest {
             try {
                 // Keep polling, or the driver would time out the readers too.
                 InputStream output = sender.getInputStream();
-                Station.await("its claim", () -> available(output) >= "claimed".length(), reader, other);
+                TestPeer.await("its claim", () -> available(output) >= "claimed".length(), reader, other);
             } finally {
                 sender.destroyForcibly();
                 assertThat(sender.waitFor(30, TimeUnit.SECONDS)).isTrue();
             }
 
-            Station.await("the whole frame", () -> reader.has(ClaimingProcess.key(0)), reader, other);
-            Station.connect(reader, other);
-            other.send(reader, ClaimingProcess.key(2), Station.bytes(ClaimingProcess.BYTES, 2));
-            Station.await("a frame beside the open claim", () -> reader.has(ClaimingProcess.key(2)), reader, other);
+            TestPeer.await("the whole frame", () -> reader.has(ClaimingProcess.key(0)), reader, other);
+            TestPeer.connect(reader, other);
+            other.send(reader, ClaimingProcess.key(2), TestPeer.bytes(ClaimingProcess.BYTES, 2));
+            TestPeer.await("a frame beside the open claim", () -> reader.has(ClaimingProcess.key(2)), reader, other);
             int timeouts = SystemCounterDescriptor.CLIENT_TIMEOUTS.id();
-            Station.await(
+            TestPeer.await(
                     "that the driver gives the sender up",
                     () -> watch.countersReader().getCounterValue(timeouts) > 0,
                     reader,
                     other);
-            other.send(reader, ClaimingProcess.key(3), Station.bytes(ClaimingProcess.BYTES, 3));
-            Station.await("a frame after it", () -> reader.has(ClaimingProcess.key(3)), reader, other);
+            other.send(reader, ClaimingProcess.key(3), TestPeer.bytes(ClaimingProcess.BYTES, 3));
+            TestPeer.await("a frame after it", () -> reader.has(ClaimingProcess.key(3)), reader, other);
 
             assertThat(reader.has(ClaimingProcess.key(1))).isFalse();
             assertThat(reader.plane().counters().refused()).isZero();

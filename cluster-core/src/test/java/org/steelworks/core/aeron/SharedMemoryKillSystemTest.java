@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.testkit.InterruptAfter;
 
 /** The sender is another process, and is killed while its items are being read. */
@@ -49,8 +49,8 @@ class SharedMemoryKillSystemTest {
                 .start();
         BufferedReader output =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        PlaceFrame unchanged = parseLocation(output.readLine());
-        PlaceFrame overwritten = parseLocation(output.readLine());
+        LocationFrame unchanged = parseLocation(output.readLine());
+        LocationFrame overwritten = parseLocation(output.readLine());
         assertThat(output.readLine()).isEqualTo("ready");
         SharedFiles files = new SharedFiles(driver);
         SharedReader reader = new SharedReader(files);
@@ -62,7 +62,7 @@ class SharedMemoryKillSystemTest {
 
         read.clear().put(new byte[SharingProcess.BYTES]).clear();
         assertThat(reader.copy(unchanged, read)).isTrue();
-        assertThat(read).isEqualTo(Station.bytes(SharingProcess.BYTES, SharingProcess.SEED));
+        assertThat(read).isEqualTo(TestPeer.bytes(SharingProcess.BYTES, SharingProcess.SEED));
         assertThat(reader.copy(overwritten, read)).isFalse();
 
         new SharedMemory(true, files).close();
@@ -73,7 +73,8 @@ class SharedMemoryKillSystemTest {
         }
     }
 
-    private static PlaceFrame parseLocation(String line) {
-        return PlaceFrame.decode(ByteBuffer.wrap(HexFormat.of().parseHex(line))).orElseThrow();
+    private static LocationFrame parseLocation(String line) {
+        return LocationFrame.decode(ByteBuffer.wrap(HexFormat.of().parseHex(line)))
+                .orElseThrow();
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
@@ -54,10 +54,10 @@ class SharedMemoryTest {
         assertThat(buffer.capacity()).isEqualTo(BYTES);
         assertThat(buffer.alignmentOffset(0, AlignedBuffers.ALIGNMENT)).isZero();
         assertThat(buffer.mismatch(ByteBuffer.allocate(BYTES))).isEqualTo(-1);
-        buffer.put(Station.bytes(BYTES, 1)).flip();
+        buffer.put(TestPeer.bytes(BYTES, 1)).flip();
 
         ByteBuffer part = buffer.slice(1000, 5000);
-        PlaceFrame location = memory.find(part, 64, 4000);
+        LocationFrame location = memory.find(part, 64, 4000);
         ByteBuffer read = ByteBuffer.allocateDirect(4010).position(10);
 
         assertThat(reader.copy(location, read)).isTrue();
@@ -94,15 +94,15 @@ class SharedMemoryTest {
     void shouldRefuseAStaleReader() {
         ByteBuffer buffer = memory.allocate(BYTES);
         ByteBuffer other = memory.allocate(BYTES);
-        PlaceFrame old = memory.find(buffer, 0, BYTES);
-        PlaceFrame oldOther = memory.find(other, 0, BYTES);
+        LocationFrame old = memory.find(buffer, 0, BYTES);
+        LocationFrame oldOther = memory.find(other, 0, BYTES);
 
         memory.invalidate(buffer);
 
         ByteBuffer read = ByteBuffer.allocateDirect(BYTES);
         assertThat(reader.copy(old, read)).isFalse();
         assertThat(reader.copy(oldOther, read)).isTrue();
-        buffer.put(0, Station.bytes(BYTES, 2), 0, BYTES);
+        buffer.put(0, TestPeer.bytes(BYTES, 2), 0, BYTES);
         assertThat(reader.copy(memory.find(buffer, 0, BYTES), read)).isTrue();
         assertThat(read).isEqualTo(buffer);
     }
@@ -111,7 +111,7 @@ class SharedMemoryTest {
     @Test
     void shouldNeverAcceptATornRead() throws InterruptedException {
         ByteBuffer buffer = memory.allocate(BYTES);
-        AtomicReference<PlaceFrame> sent = new AtomicReference<>(memory.find(buffer, 0, BYTES));
+        AtomicReference<LocationFrame> sent = new AtomicReference<>(memory.find(buffer, 0, BYTES));
         AtomicBoolean running = new AtomicBoolean(true);
         Thread writer = new Thread(() -> {
             for (long value = 1; running.get(); value++) {
@@ -144,7 +144,7 @@ class SharedMemoryTest {
     @Test
     void shouldReadNothingFromAFileThatIsTooShortOrNotThere() throws IOException {
         ByteBuffer buffer = memory.allocate(BYTES);
-        PlaceFrame location = memory.find(buffer, 0, BYTES);
+        LocationFrame location = memory.find(buffer, 0, BYTES);
         ByteBuffer read = ByteBuffer.allocateDirect(BYTES);
 
         assertThat(reader.copy(location, read)).isTrue();
@@ -161,8 +161,8 @@ class SharedMemoryTest {
     @Test
     void shouldDeferUnmappingUntilTheLastViewCloses() throws IOException {
         ByteBuffer buffer = memory.allocate(BYTES);
-        buffer.put(0, Station.bytes(BYTES, 3), 0, BYTES);
-        PlaceFrame location = memory.find(buffer, 0, BYTES);
+        buffer.put(0, TestPeer.bytes(BYTES, 3), 0, BYTES);
+        LocationFrame location = memory.find(buffer, 0, BYTES);
         RemoteItem.View view = reader.open(location, BYTES);
         memory.close();
 

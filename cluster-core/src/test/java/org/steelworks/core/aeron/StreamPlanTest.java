@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class StreamPlanTest {
     private static final Path FOLDER = Path.of("/dev/shm");
-    private static final AeronSettings SETTINGS = Station.settings(FOLDER, "ipc-term = 4 MiB", "udp-term = 8 MiB");
+    private static final AeronSettings SETTINGS = TestPeer.settings(FOLDER, "ipc-term = 4 MiB", "udp-term = 8 MiB");
     private static final Endpoint HERE = new Endpoint("m1", 1, "10.0.0.1:40100");
     private static final Endpoint NEIGHBOUR = new Endpoint("m1", 2, "10.0.0.1:40100");
     private static final Endpoint ELSEWHERE = new Endpoint("m2", 3, "10.0.0.2:40100");
@@ -30,7 +30,7 @@ class StreamPlanTest {
 
     @Test
     void shouldUseUdpEverywhereWhenForced() {
-        AeronSettings forced = Station.settings(FOLDER, "force-udp = on");
+        AeronSettings forced = TestPeer.settings(FOLDER, "force-udp = on");
 
         assertThat(StreamPlan.route(HERE, NEIGHBOUR, forced).channel()).startsWith("aeron:udp?endpoint=10.0.0.1:40100");
     }
@@ -50,7 +50,7 @@ class StreamPlanTest {
                 .as("only the feed's streams are large")
                 .isEqualTo(48 * mib + 2 * 3 * 4 * mib + smallStreams + 3 * 3 * 8 * mib);
         assertThat(StreamPlan.sharedMemoryBytes(
-                        2, 3, Station.settings(FOLDER, "ipc-term = 4 MiB, udp-term = 8 MiB, tcp = off")))
+                        2, 3, TestPeer.settings(FOLDER, "ipc-term = 4 MiB, udp-term = 8 MiB, tcp = off")))
                 .isEqualTo(48 * mib + 2 * 3 * 4 * mib + smallStreams + 2 * (2 * 3) * 3 * 8 * mib);
     }
 

@@ -18,15 +18,15 @@ import org.steelworks.core.frame.CreditFrame;
 import org.steelworks.core.frame.FrameEncoder;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
+import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.frame.MissingFrame;
-import org.steelworks.core.frame.PlaceFrame;
 import org.steelworks.core.frame.PreparedFrame;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 
 /**
  * Fuzzes the receiver with corrupt frames that have a valid checksum, as a faulty sender would produce. It must accept
@@ -82,22 +82,22 @@ class WrongFrameTest implements Fuzzed {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws Exception {
+    public List<MalformedInputs> readers(Path folder) throws Exception {
         SharedFiles files = new SharedFiles(folder.resolve("aeron"));
         return List.of(inputs(files, new SharedMemory(true, files)));
     }
 
-    private WrongInputs inputs(SharedFiles files, SharedMemory memory) {
+    private MalformedInputs inputs(SharedFiles files, SharedMemory memory) {
         FrameReceiver receiver = new FrameReceiver(List.of(), sink, counters, 8, new SharedReader(files), null);
         receiver.accept(RUN, 1);
         shared = memory.allocate(BUCKET);
-        return new WrongInputs(samples(memory.find(shared, 0, BUCKET)), null, MAX_MEMORY, input -> {
+        return new MalformedInputs(samples(memory.find(shared, 0, BUCKET)), null, MAX_MEMORY, input -> {
             UnsafeBuffer frame = new UnsafeBuffer(withValidChecksum(input));
             receiver.handleFrame(frame, 0, frame.capacity());
         });
     }
 
-    private static List<byte[]> samples(PlaceFrame location) {
+    private static List<byte[]> samples(LocationFrame location) {
         FrameKey gradient = FrameKey.gradient(RUN, 1, 7, 0, 2, new LeafTree.Node(1, 0));
         PreparedFrame prepared = new PreparedFrame(
                 new int[] {0, 2},
@@ -116,8 +116,8 @@ class WrongFrameTest implements Fuzzed {
         samples.add(frame(FrameKey.missing(RUN, 1, 7, 0, 1), new MissingFrame(List.of(gradient)).encode()));
         samples.add(frame(FrameKey.credit(RUN, 1, 7, 0, 1), new CreditFrame(new LeafRange(0, 4), 7, 9).encode()));
         samples.add(frame(gradient, ByteBuffer.allocate(BUCKET)));
-        UnsafeBuffer locationFrame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + PlaceFrame.LENGTH]);
-        locationFrame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), PlaceFrame.LENGTH);
+        UnsafeBuffer locationFrame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + LocationFrame.LENGTH]);
+        locationFrame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), LocationFrame.LENGTH);
         new FrameEncoder().encodeLocation(locationFrame, 0, gradient, BUCKET);
         samples.add(locationFrame.byteArray());
         return samples;

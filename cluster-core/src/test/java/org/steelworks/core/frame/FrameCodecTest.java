@@ -110,7 +110,8 @@ class FrameCodecTest {
         FrameKey request = FrameKey.missing(1, 2, 3, 0, 1);
         int entries = 65_534;
 
-        assertThat(decodeWithTotalLength(report, entries * (28 + 17 + 16 + 8 + 8))).isEqualTo(FrameRefusal.NONE);
+        assertThat(decodeWithTotalLength(report, entries * (28 + 17 + 16 + 8 + 8)))
+                .isEqualTo(FrameRefusal.NONE);
         assertThat(decodeWithTotalLength(report, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.BOUNDS);
         assertThat(decodeWithTotalLength(request, entries * 45)).isEqualTo(FrameRefusal.NONE);
         assertThat(decodeWithTotalLength(request, Integer.MAX_VALUE)).isEqualTo(FrameRefusal.BOUNDS);
@@ -125,9 +126,9 @@ class FrameCodecTest {
 
     @Test
     void shouldDistinguishLocationsFromData() {
-        ByteBuffer location = new PlaceFrame(4242, 987654321, 7, 4160, 3).encode();
-        UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + PlaceFrame.LENGTH]);
-        buffer.putBytes(FrameEncoder.HEADER_LENGTH, location, 0, PlaceFrame.LENGTH);
+        ByteBuffer location = new LocationFrame(4242, 987654321, 7, 4160, 3).encode();
+        UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + LocationFrame.LENGTH]);
+        buffer.putBytes(FrameEncoder.HEADER_LENGTH, location, 0, LocationFrame.LENGTH);
         new FrameEncoder().encodeLocation(buffer, 0, KEY, TOTAL);
 
         assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRefusal.NONE);

@@ -54,7 +54,7 @@ class PayloadCodecTest {
             + "0100000000000000" + "0800000000000000" + "7c00000000000000" + "ffffffff" + "ffffffff"
             + "ffffffffffffffff3f000000" + "01";
 
-    private static final PlaceFrame PLACE = new PlaceFrame(4242, 987654321, 7, 4160, 3);
+    private static final LocationFrame PLACE = new LocationFrame(4242, 987654321, 7, 4160, 3);
     private static final String PLACE_BYTES = "2400050049530200" + "9210000000000000" + "b168de3a00000000"
             + "4010000000000000" + "0300000000000000" + "07000000";
 
@@ -68,7 +68,7 @@ class PayloadCodecTest {
 
     @Test
     void shouldDecodeAtANonZeroOffset() {
-        assertThat(PlaceFrame.decode(atNonZeroOffset(PLACE_BYTES))).contains(PLACE);
+        assertThat(LocationFrame.decode(atNonZeroOffset(PLACE_BYTES))).contains(PLACE);
         assertThat(CreditFrame.decode(atNonZeroOffset(CREDIT_BYTES))).contains(CREDIT);
         assertThat(PreparedFrame.decode(atNonZeroOffset(PREPARED_BYTES))).contains(PREPARED);
         assertThat(MissingFrame.decode(atNonZeroOffset(MISSING_BYTES))).contains(MISSING);

@@ -32,8 +32,9 @@ class GrowingPlanTest {
             double evenShare = model * Math.min(replicas, members) / members;
             Machines topology = Machines.even(count, members);
 
-            assertThat(plan(topology, replicas)).as("copied for machine %d", count).isLessThan((long)
-                    (1.1 * evenShare * perMachine));
+            assertThat(plan(topology, replicas))
+                    .as("copied for machine %d", count)
+                    .isLessThan((long) (1.1 * evenShare * perMachine));
             assertThat(plan(topology, replicas))
                     .as("copied by the second generation")
                     .isZero();

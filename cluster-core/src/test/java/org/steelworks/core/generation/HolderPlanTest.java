@@ -43,7 +43,8 @@ class HolderPlanTest {
     void shouldKeepExistingCopiesAndBalanceTheRest(String elements, int replicas, String heldBuckets, String holders) {
         int members = heldBuckets.split("\\|", -1).length;
 
-        assertThat(plan(elements, Machines.even(1, members), replicas, heldBuckets)).isEqualTo(holders);
+        assertThat(plan(elements, Machines.even(1, members), replicas, heldBuckets))
+                .isEqualTo(holders);
     }
 
     /** Members 0 and 1 share a machine, as do 2 and 3. */
@@ -59,7 +60,8 @@ class HolderPlanTest {
         // no third machine
         "10, 3, '|0||0', 1+3+0"
     })
-    void shouldSpreadTheHoldersOfABucketOverMachines(String elements, int replicas, String heldBuckets, String holders) {
+    void shouldSpreadTheHoldersOfABucketOverMachines(
+            String elements, int replicas, String heldBuckets, String holders) {
         assertThat(plan(elements, Machines.even(2, 4), replicas, heldBuckets)).isEqualTo(holders);
     }
 

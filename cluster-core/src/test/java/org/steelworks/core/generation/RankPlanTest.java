@@ -74,7 +74,8 @@ class RankPlanTest {
             LeafRange first = plan.ranges().get(2 * machine);
             LeafRange second = plan.ranges().get(2 * machine + 1);
             assertThat(first.to()).isEqualTo(second.from());
-            crossMachineRoots += tree.roots(new LeafRange(first.from(), second.to())).size();
+            crossMachineRoots +=
+                    tree.roots(new LeafRange(first.from(), second.to())).size();
         }
 
         assertThat(longest + crossMachineRoots / 2.0).isEqualTo(12 + 5 / 2.0);

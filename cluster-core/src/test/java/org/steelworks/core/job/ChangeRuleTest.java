@@ -100,7 +100,8 @@ class ChangeRuleTest {
         assertThat(name(ChangeRule.scale(tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 0, null), 8)))
                 .isEqualTo("INVALID_ARGUMENT");
         JobTable prepareTable = new JobTable();
-        prepareTable.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null));
+        prepareTable.apply(
+                new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null));
         assertThat(name(ChangeRule.scale(prepareTable, new JobScheduler.Scale(JOB, 3, null), 8)))
                 .isEqualTo("INVALID_ARGUMENT");
     }

@@ -477,7 +477,7 @@ class JobSchedulerActorTest {
         assertThat(run.workers()).isZero();
         JobView.Cleaning progress = new JobView.Cleaning(10, 40, 7, 5, 3, 60.0);
 
-        run.replyTo().tell(new RunUpdate.Cleaned(1, 4, progress, Reason.plain("10 of 40 bytes")));
+        run.replyTo().tell(new RunUpdate.UnitProgress(1, 4, progress, Reason.plain("10 of 40 bytes")));
         JobView running = await(JobState.RUNNING);
         assertThat(running.step()).isEqualTo(1);
         assertThat(running.steps()).isEqualTo(4);

@@ -164,7 +164,7 @@ class JournalOutageActorTest {
                 .as("jobs are shown as they were")
                 .isEqualTo(JobState.STARTING);
         run.replyTo()
-                .tell(new RunUpdate.Cleaned(
+                .tell(new RunUpdate.UnitProgress(
                         1, 4, new JobView.Cleaning(1, 4, 1, 1, 1, null), Reason.plain("a quarter")));
         run.replyTo().tell(new RunUpdate.Finished(4));
 

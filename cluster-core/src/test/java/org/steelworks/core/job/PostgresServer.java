@@ -49,7 +49,8 @@ public final class PostgresServer implements AutoCloseable {
      * @param address the server's address in that network
      * @param commandPrefix the command prefix that runs a program in that network
      */
-    public static PostgresServer start(String address, List<String> commandPrefix) throws IOException, InterruptedException {
+    public static PostgresServer start(String address, List<String> commandPrefix)
+            throws IOException, InterruptedException {
         Path binDir = binDir();
         Path folder = Files.createTempDirectory("steel-postgres-");
         if (isRoot()) {

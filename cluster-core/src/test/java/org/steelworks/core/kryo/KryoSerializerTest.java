@@ -74,7 +74,7 @@ class KryoSerializerTest {
 
     record Small(int count, LeafRange range, String text) implements WireMessage {}
 
-    record Stranger(int value) implements WireMessage {}
+    record Unregistered(int value) implements WireMessage {}
 
     private static final KryoVocabulary VOCABULARY = new KryoVocabulary() {
         @Override
@@ -107,7 +107,7 @@ class KryoSerializerTest {
     @Test
     void shouldBindEveryWireMessageToThisSerializer() throws Exception {
         var found =
-                SerializationExtension.get(Adapter.toClassic(pekko.system())).serializerFor(Stranger.class);
+                SerializationExtension.get(Adapter.toClassic(pekko.system())).serializerFor(Unregistered.class);
 
         assertThat(found).isInstanceOf(KryoSerializer.class);
         assertThat(found.identifier()).isEqualTo(KryoSerializer.IDENTIFIER);
@@ -176,10 +176,10 @@ class KryoSerializerTest {
 
     @Test
     void shouldRefuseAnUnregisteredClassWhenWriting() {
-        assertThatThrownBy(() -> serializer.toBinary(new Stranger(1)))
+        assertThatThrownBy(() -> serializer.toBinary(new Unregistered(1)))
                 .isInstanceOf(WireRefusedException.class)
                 .hasMessageContaining("UNKNOWN_CLASS")
-                .hasMessageContaining(Stranger.class.getName());
+                .hasMessageContaining(Unregistered.class.getName());
     }
 
     @Test

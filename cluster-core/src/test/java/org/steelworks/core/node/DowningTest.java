@@ -155,7 +155,8 @@ class DowningTest {
                 List.of("127.0.0.1:"
                         + Cluster.get(member).selfAddress().getPort().orElseThrow())));
 
-        try (Node node = Node.start(NodeSettings.from(upgraded.withFallback(defaults)), incarnation -> Behaviors.empty())) {
+        try (Node node =
+                Node.start(NodeSettings.from(upgraded.withFallback(defaults)), incarnation -> Behaviors.empty())) {
             await().atMost(DEADLINE)
                     .until(() -> JoinRefusals.reason(node.settings().name()).contains("run the same version of steel"));
         }

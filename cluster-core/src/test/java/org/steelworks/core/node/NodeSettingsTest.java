@@ -146,7 +146,9 @@ class NodeSettingsTest {
     /** Nodes often start together, so an early node must not wait long before it retries the cluster. */
     @Test
     void shouldRetryJoiningSoonerOnNonControlNodes() {
-        assertThat(joinRetryInterval("data")).isLessThan(joinRetryInterval("control")).isLessThan(Duration.ofSeconds(3));
+        assertThat(joinRetryInterval("data"))
+                .isLessThan(joinRetryInterval("control"))
+                .isLessThan(Duration.ofSeconds(3));
     }
 
     private static Duration joinRetryInterval(String role) {

@@ -44,7 +44,7 @@ class NodeTest {
     @Test
     void shouldFormASingleNodeClusterAndRestartItsSystemWhenDowned() throws Exception {
         BlockingQueue<Seen> views = new LinkedBlockingQueue<>();
-        Node.Life guardianFactory = incarnation -> Behaviors.setup(context -> {
+        Node.GuardianFactory guardianFactory = incarnation -> Behaviors.setup(context -> {
             context.spawn(
                     MembershipWatcher.create(context.spawn(
                             Behaviors.receiveMessage(view -> {

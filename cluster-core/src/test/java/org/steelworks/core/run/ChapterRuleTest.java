@@ -54,6 +54,7 @@ class ChapterRuleTest {
     }
 
     private static Fingerprint chosenFingerprint(List<Fingerprint> others) {
-        return ((ChapterRule.Begin) ChapterRule.decide(true, OtherMachines.WAIT, 0, others, LONG_WAIT_NS)).fingerprint();
+        return ((ChapterRule.Begin) ChapterRule.decide(true, OtherMachines.WAIT, 0, others, LONG_WAIT_NS))
+                .fingerprint();
     }
 }

@@ -68,7 +68,7 @@ class JobsInRecoveryActorTest {
             """;
 
     /** The expected outcome of a job after the last accepted command. */
-    private enum Due {
+    private enum Outcome {
         COMPLETE,
         STOPPED,
         GONE
@@ -210,7 +210,7 @@ class JobsInRecoveryActorTest {
         JobId other = submit();
         JobId job = submit();
         List<String> trace = new ArrayList<>(List.of("order " + order));
-        Due expected = Due.COMPLETE;
+        Outcome expected = Outcome.COMPLETE;
         long step = 0;
         for (int change = 0; change < CHANGES; change++) {
             int choice = random.nextInt(20);
@@ -227,11 +227,18 @@ class JobsInRecoveryActorTest {
                 startScheduler();
                 trace.add("scheduler starts again");
             } else if (choice < 11) {
-                expected = changed(trace, ask(replyTo -> new JobScheduler.Stop(job, replyTo)), "stop", Due.STOPPED, expected);
+                expected = changed(
+                        trace, ask(replyTo -> new JobScheduler.Stop(job, replyTo)), "stop", Outcome.STOPPED, expected);
             } else if (choice < 16) {
-                expected = changed(trace, ask(replyTo -> new JobScheduler.Resume(job, replyTo)), "resume", Due.COMPLETE, expected);
+                expected = changed(
+                        trace,
+                        ask(replyTo -> new JobScheduler.Resume(job, replyTo)),
+                        "resume",
+                        Outcome.COMPLETE,
+                        expected);
             } else if (choice < 17) {
-                expected = changed(trace, ask(replyTo -> new JobScheduler.Delete(job, replyTo)), "delete", Due.GONE, expected);
+                expected = changed(
+                        trace, ask(replyTo -> new JobScheduler.Delete(job, replyTo)), "delete", Outcome.GONE, expected);
             }
             step = Math.min(LAST - 10, step + random.nextInt(4));
             advance(step);
@@ -242,7 +249,8 @@ class JobsInRecoveryActorTest {
         check(trace.toString(), expected, job, other);
     }
 
-    private static Due changed(List<String> trace, JobAnswer answer, String command, Due ifAccepted, Due before) {
+    private static Outcome changed(
+            List<String> trace, JobAnswer answer, String command, Outcome ifAccepted, Outcome before) {
         boolean accepted = answer instanceof JobAnswer.Accepted;
         trace.add(command + (accepted ? "" : " (refused)"));
         if (!accepted) {
@@ -253,7 +261,7 @@ class JobsInRecoveryActorTest {
         return accepted ? ifAccepted : before;
     }
 
-    private void check(String trace, Due expected, JobId job, JobId other) {
+    private void check(String trace, Outcome expected, JobId job, JobId other) {
         JobState end =
                 switch (expected) {
                     case COMPLETE -> JobState.SUCCEEDED;
@@ -262,7 +270,7 @@ class JobsInRecoveryActorTest {
                 };
         // Do not advance a job that should stop. If it reached the last step, it could legitimately succeed instead.
         await(trace).atMost(DEADLINE).until(() -> {
-            if (expected == Due.COMPLETE) {
+            if (expected == Outcome.COMPLETE) {
                 advance(LAST);
             }
             JobState now = state(job);
@@ -290,7 +298,7 @@ class JobsInRecoveryActorTest {
             assertThat(otherDisk.ledger).as(trace).hasSize(LAST);
             assertThat(otherDisk.checkpoints).as(trace).contains((long) LAST);
         }
-        if (expected == Due.COMPLETE) {
+        if (expected == Outcome.COMPLETE) {
             assertThat(jobDisk.ledger).as(trace).hasSize(LAST);
         }
         kit.stop(scheduler, DEADLINE);

@@ -208,8 +208,8 @@ class RunCoordinatorActorTest {
             parts.add(new Digest128(bucket, LAST));
         }
         assertThat(read(() -> disk.ledger.get(LAST).weightsDigest())).isEqualTo(Digest128.combine(parts));
-        await().atMost(DEADLINE)
-                .until(() -> workers.stream().allMatch(w -> w.eventLog.toString().contains("release")));
+        await().atMost(DEADLINE).until(() -> workers.stream()
+                .allMatch(w -> w.eventLog.toString().contains("release")));
         synchronized (served) {
             assertThat(served).hasSize(1);
         }
@@ -483,8 +483,9 @@ class RunCoordinatorActorTest {
                         s -> s.phase() == CoordinatorMachine.Phase.RUNNING
                                 && s.generation() >= 2
                                 && s.members().size() == 2);
-        String reason = workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 after"
-                + " step 4: the memory of one of them was corrupted after step 3";
+        String reason =
+                workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 after"
+                        + " step 4: the memory of one of them was corrupted after step 3";
         assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, reason));
         assertThat(read(() -> disk.generations.get(disk.generations.size() - 1)).base())
                 .isEqualTo(Base.initial());
@@ -529,8 +530,8 @@ class RunCoordinatorActorTest {
         advance(4);
 
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Failed(0, "step 3 does not repeat the ledger"));
-        await().atMost(DEADLINE)
-                .until(() -> workers.stream().allMatch(w -> w.eventLog.toString().contains("release")));
+        await().atMost(DEADLINE).until(() -> workers.stream()
+                .allMatch(w -> w.eventLog.toString().contains("release")));
     }
 
     @Test
@@ -622,7 +623,8 @@ class RunCoordinatorActorTest {
             feedFailed.accept("shards/a.bin was removed");
         }
 
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Failed(4, ReasonCode.FEED_FAILED.of("shards/a.bin was removed")));
+        assertThat(awaitEnd())
+                .isEqualTo(new RunUpdate.Failed(4, ReasonCode.FEED_FAILED.of("shards/a.bin was removed")));
         assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
     }
 

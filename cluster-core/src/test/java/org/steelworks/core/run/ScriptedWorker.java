@@ -345,6 +345,8 @@ final class ScriptedWorker {
                 decided,
                 "buckets-" + id.slot() + ".safetensors",
                 1,
-                primaryBuckets.stream().map(b -> new SavedBucket(b, List.of(), List.of())).toList()));
+                primaryBuckets.stream()
+                        .map(b -> new SavedBucket(b, List.of(), List.of()))
+                        .toList()));
     }
 }

@@ -118,7 +118,9 @@ class SlotTableTest {
         occupy(a, 0, SECOND);
 
         assertThat(slots.updateSlots(Set.of(c))).containsExactly(member(0), member(1));
-        assertThat(slots.claimed(a, worker(0), 2 * SECOND)).as("not listed any more").isFalse();
+        assertThat(slots.claimed(a, worker(0), 2 * SECOND))
+                .as("not listed any more")
+                .isFalse();
         assertThat(slots.slotOf(member(0))).isNull();
     }
 

@@ -41,7 +41,14 @@ final class SimValues {
     private final List<SimState> states = new ArrayList<>();
     private final List<Decision> decisions = new ArrayList<>();
 
-    SimValues(int leaves, int buckets, long steps, int digestEvery, long snapshotEvery, long nonFiniteStep, boolean bf16) {
+    SimValues(
+            int leaves,
+            int buckets,
+            long steps,
+            int digestEvery,
+            long snapshotEvery,
+            long nonFiniteStep,
+            boolean bf16) {
         this(
                 new StepSpec(
                         leaves,
@@ -76,7 +83,12 @@ final class SimValues {
     }
 
     private SimValues(
-            StepSpec spec, long steps, long nonFiniteStep, boolean bf16, List<Long> dataAfter, List<Long> chaptersAfter) {
+            StepSpec spec,
+            long steps,
+            long nonFiniteStep,
+            boolean bf16,
+            List<Long> dataAfter,
+            List<Long> chaptersAfter) {
         this.dataAfter = List.copyOf(dataAfter);
         this.chaptersAfter = List.copyOf(chaptersAfter);
         this.nonFiniteStep = nonFiniteStep;
@@ -134,8 +146,8 @@ final class SimValues {
                     new LeafSums(losses, new long[leaves]),
                     new Digest128[0],
                     ValidationLosses.NONE);
-            Decision decision =
-                    rule.decide(step, applied, step == nonFiniteStep, List.of(whole)).decision();
+            Decision decision = rule.decide(step, applied, step == nonFiniteStep, List.of(whole))
+                    .decision();
             applied = decision.appliedSteps();
             SimState after = current.copy();
             for (int b = 0; b < buckets; b++) {

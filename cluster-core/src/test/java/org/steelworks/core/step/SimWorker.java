@@ -37,10 +37,10 @@ final class SimWorker implements StepPort {
     private static final long MS = 1_000_000L;
 
     /** A node of one bucket's tree. */
-    private record Place(int bucket, LeafTree.Node node) {}
+    private record BucketNode(int bucket, LeafTree.Node node) {}
 
     /** A reference to a root in another process's shared memory, which outlives that process. */
-    private record Remote(Map<Place, Long> memory, long[] version, long sentVersion) {}
+    private record Remote(Map<BucketNode, Long> memory, long[] version, long sentVersion) {}
 
     /** A reference to a reduced bucket in another process's shared memory, which outlives that process. */
     private record RemoteReduced(long[] memory, long[] versions, long sentVersion) {
@@ -80,13 +80,13 @@ final class SimWorker implements StepPort {
     /** The buckets held when the generation began. Empty unless its base is the members' memory. */
     private BitSet heldAtBase;
 
-    private Map<Place, Long> ownRoots;
+    private Map<BucketNode, Long> ownRoots;
     /** The sums that this worker computed as its machine's relay. */
-    private Map<Place, Long> sums;
+    private Map<BucketNode, Long> sums;
 
-    private Map<Place, Long> inbox;
+    private Map<BucketNode, Long> inbox;
     /** Roots that are read from another worker's memory at summation time. */
-    private Map<Place, Remote> remote;
+    private Map<BucketNode, Remote> remote;
 
     private long[] reduced;
     /** The version of the gradient memory. Incrementing it invalidates references sent earlier. */
@@ -199,7 +199,10 @@ final class SimWorker implements StepPort {
             if (alive && expectedMember.equals(member)) {
                 whenAwake(() -> {
                     long inGeneration = machine.phase() == StepMachine.Phase.IDLE ? 0 : machine.generation();
-                    world.message(slot, -1, () -> world.coordinator.registered(expectedMember, inGeneration, hardwareVersion));
+                    world.message(
+                            slot,
+                            -1,
+                            () -> world.coordinator.registered(expectedMember, inGeneration, hardwareVersion));
                 });
                 register(expectedMember);
             }
@@ -437,8 +440,8 @@ final class SimWorker implements StepPort {
                     leafValues.put(new LeafTree.Node(0, leaf), value);
                 }
                 for (LeafTree.Node root : world.values.tree.roots(leaves)) {
-                    ownRoots.put(new Place(bucket, root), subtree(root, leafValues));
-                    sums.remove(new Place(bucket, root));
+                    ownRoots.put(new BucketNode(bucket, root), subtree(root, leafValues));
+                    sums.remove(new BucketNode(bucket, root));
                     machine.onRootReady(generation, step, bucket, root);
                 }
             });
@@ -526,8 +529,8 @@ final class SimWorker implements StepPort {
             keepReduced(bucket, result);
             // Summing in place overwrites the roots.
             for (ExchangePlan.Root root : gathered) {
-                Map<Place, Long> memory = root.from() == selfIndex ? ownRoots : inbox;
-                memory.computeIfPresent(new Place(bucket, root.node()), (key, value) -> SimValues.mix(value + 1));
+                Map<BucketNode, Long> memory = root.from() == selfIndex ? ownRoots : inbox;
+                memory.computeIfPresent(new BucketNode(bucket, root.node()), (key, value) -> SimValues.mix(value + 1));
             }
             machine.onReduced(
                     generation, step, bucket, SimValues.square(result), SimValues.digest(result), world.now());
@@ -544,7 +547,7 @@ final class SimWorker implements StepPort {
                 machine.onReductionLost();
                 return;
             }
-            sums.put(new Place(bucket, sum.node()), world.values.tree.sum(sum.node(), roots, world.values::add));
+            sums.put(new BucketNode(bucket, sum.node()), world.values.tree.sum(sum.node(), roots, world.values::add));
             machine.onSummed(generation, step, bucket, sum.node());
         });
     }
@@ -554,7 +557,7 @@ final class SimWorker implements StepPort {
         Map<LeafTree.Node, Long> roots = new HashMap<>();
         boolean lost = false;
         for (ExchangePlan.Root root : gathered) {
-            Place key = new Place(bucket, root.node());
+            BucketNode key = new BucketNode(bucket, root.node());
             Remote remoteRoot = root.from() == selfIndex ? null : remote.get(key);
             if (remoteRoot == null) {
                 roots.put(root.node(), (root.from() == selfIndex ? ownRoots : inbox).getOrDefault(key, 0L));
@@ -795,7 +798,7 @@ final class SimWorker implements StepPort {
         int b = item.bucket();
         return switch (item.kind()) {
             case GRADIENT -> {
-                Place key = new Place(b, item.node());
+                BucketNode key = new BucketNode(b, item.node());
                 yield new long[] {sums.containsKey(key) ? sums.get(key) : ownRoots.get(key)};
             }
             case REDUCED -> new long[] {ownReduced(b)};
@@ -809,7 +812,7 @@ final class SimWorker implements StepPort {
         if (machine.generation() != generation) {
             world.dropped++;
         } else if (machine.claim(from, item)) {
-            remote.put(new Place(item.bucket(), item.node()), root);
+            remote.put(new BucketNode(item.bucket(), item.node()), root);
             machine.onItem(from, item, world.now());
         }
     }
@@ -860,7 +863,9 @@ final class SimWorker implements StepPort {
         world.schedule(
                 world.random.nextInt(200) * MS,
                 () -> whenAwake(() -> {
-                    if (expectedMember.equals(member) && partial.remove(transfer) != null && machine.generation() == generation) {
+                    if (expectedMember.equals(member)
+                            && partial.remove(transfer) != null
+                            && machine.generation() == generation) {
                         store(generation, from, item, bytes);
                     }
                 }));
@@ -876,8 +881,8 @@ final class SimWorker implements StepPort {
         }
         switch (item.kind()) {
             case GRADIENT -> {
-                remote.remove(new Place(b, item.node()));
-                inbox.put(new Place(b, item.node()), bytes[0]);
+                remote.remove(new BucketNode(b, item.node()));
+                inbox.put(new BucketNode(b, item.node()), bytes[0]);
             }
             case REDUCED -> {
                 remoteReduced.remove(b);
@@ -977,11 +982,12 @@ final class SimWorker implements StepPort {
             }
         };
         RunId run = new RunId("sim");
-        endSnapshot = () -> end.accept(new WorkerProtocol.SaveFailed(run, expectedMember, generation, step, "cancelled"));
+        endSnapshot =
+                () -> end.accept(new WorkerProtocol.SaveFailed(run, expectedMember, generation, step, "cancelled"));
         world.schedule(
                 world.durations.of(Operation.SNAPSHOT) + world.random.nextInt(200) * MS,
-                () -> end.accept(
-                        new WorkerProtocol.Saved(run, expectedMember, generation, step, appliedSteps, "", 0, List.of())));
+                () -> end.accept(new WorkerProtocol.Saved(
+                        run, expectedMember, generation, step, appliedSteps, "", 0, List.of())));
     }
 
     @Override

@@ -29,7 +29,9 @@ class StepProtocolSimulationTest {
             assertThat(world.overdue).as("complaints with seed %s", seed).isZero();
             assertThat(world.reportedSlow).as("slow ones with seed %s", seed).isEmpty();
         }
-        assertThat(multiWorkerSchedules).as("schedules in which one waits for another").isGreaterThan(100);
+        assertThat(multiWorkerSchedules)
+                .as("schedules in which one waits for another")
+                .isGreaterThan(100);
     }
 
     @Test
@@ -137,7 +139,9 @@ class StepProtocolSimulationTest {
             assertThat(world.rollbacks).as("seed %s", seed).isEqualTo(world.flips);
             flips += world.flips;
         }
-        assertThat(fixedSeed != null || flips > 100).as("%s bits changed", flips).isTrue();
+        assertThat(fixedSeed != null || flips > 100)
+                .as("%s bits changed", flips)
+                .isTrue();
     }
 
     @Test
@@ -160,7 +164,9 @@ class StepProtocolSimulationTest {
         long notFinite = 0;
         int undisturbed = 0;
         Map<String, Integer> faults = new TreeMap<>();
-        for (long seed = fixedSeed == null ? 0 : fixedSeed; seed < (fixedSeed == null ? SCHEDULES : fixedSeed + 1); seed++) {
+        for (long seed = fixedSeed == null ? 0 : fixedSeed;
+                seed < (fixedSeed == null ? SCHEDULES : fixedSeed + 1);
+                seed++) {
             SimWorld world = new SimWorld(seed);
             run(world, seed);
             resumedValidations += world.resumedValidations;
@@ -197,7 +203,9 @@ class StepProtocolSimulationTest {
                     .as("copies freed after their bucket had moved")
                     .isGreaterThan(SCHEDULES / 2);
             assertThat(partialLoads).as("loads of a part of a checkpoint").isGreaterThan(SCHEDULES / 50);
-            assertThat(resumedValidations).as("validations that a stop cut short, made up").isPositive();
+            assertThat(resumedValidations)
+                    .as("validations that a stop cut short, made up")
+                    .isPositive();
             assertThat(stops).as("stops with a checkpoint, resumed").isPositive();
             assertThat(suspends)
                     .as("ends of the coordinator's node, gone on after")

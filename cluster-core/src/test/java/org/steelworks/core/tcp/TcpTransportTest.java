@@ -39,7 +39,7 @@ class TcpTransportTest {
     private static final int ITEM_BYTES = 600_001;
 
     private final List<AutoCloseable> open = new ArrayList<>();
-    private final List<End> endpoints = new ArrayList<>();
+    private final List<Endpoint> endpoints = new ArrayList<>();
     private final List<TcpLink> links = new ArrayList<>();
     private final List<Boolean> delivered = new ArrayList<>();
     private long skippedNs;
@@ -54,8 +54,8 @@ class TcpTransportTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "a"})
     void shouldCarryItemsOfAnyLengthOnSeveralThreadsAndSkipUnwantedOnes(String secret) throws IOException {
-        End receiver = new End(secret, 3);
-        TcpLink link = opened(new End(secret, 3), receiver.port);
+        Endpoint receiver = new Endpoint(secret, 3);
+        TcpLink link = opened(new Endpoint(secret, 3), receiver.port);
         int[] lengths = {0, 1, RecordSeal.TAG, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM_BYTES};
 
         for (int i = 0; i < lengths.length; i++) {
@@ -87,8 +87,9 @@ class TcpTransportTest {
     })
     void shouldCompleteNothingOnABrokenConnectionAndThenConnectAgain(String secret, Fault fault, int faultOffset)
             throws IOException {
-        End receiver = new End(secret, 1);
-        TcpLink link = opened(new End(secret, 1), wire(receiver, fault, faultOffset).port());
+        Endpoint receiver = new Endpoint(secret, 1);
+        TcpLink link = opened(
+                new Endpoint(secret, 1), wire(receiver, fault, faultOffset).port());
 
         send(link, key(1), bytes(ITEM_BYTES, 1));
         await(() -> !delivered.isEmpty() && !receiver.transport.isReceiving(key(1)));
@@ -103,8 +104,9 @@ class TcpTransportTest {
 
     @Test
     void shouldKeepASlowConnectionAndCountItsItemAsQueuedUntilItIsRead() throws IOException {
-        End receiver = new End("", 1);
-        TcpLink link = opened(new End("", 1), wire(receiver, Fault.SLOW, 1000).port());
+        Endpoint receiver = new Endpoint("", 1);
+        TcpLink link =
+                opened(new Endpoint("", 1), wire(receiver, Fault.SLOW, 1000).port());
 
         // one record, which fits the socket buffers and takes longer than the limit for a stall
         send(link, key(1), bytes(RecordHeader.MAX_BODY, 1));
@@ -117,9 +119,9 @@ class TcpTransportTest {
 
     @Test
     void shouldRefuseARecordedConnectionAndShowNoPlainText() throws IOException {
-        End receiver = new End("a", 1);
+        Endpoint receiver = new Endpoint("a", 1);
         FaultyWire wire = wire(receiver, Fault.NONE, 0);
-        TcpLink link = opened(new End("a", 1), wire.port());
+        TcpLink link = opened(new Endpoint("a", 1), wire.port());
         send(link, key(1), ByteBuffer.wrap("gradient".repeat(100).getBytes(StandardCharsets.US_ASCII)));
         await(() -> !receiver.complete.isEmpty());
         receiver.complete.clear();
@@ -133,9 +135,10 @@ class TcpTransportTest {
 
     @ParameterizedTest
     @CsvSource({"a, b, 7", "a, '', 7", "'', a, 7", "a, a, 8"})
-    void shouldRefuseAnotherKeyOrWorkerAndSayWhy(String receiverSecret, String senderSecret, int stream) throws IOException {
-        End receiver = new End(receiverSecret, 1);
-        TcpLink link = new End(senderSecret, 1).transport.link("127.0.0.1:" + receiver.port, stream, 1);
+    void shouldRefuseAnotherKeyOrWorkerAndSayWhy(String receiverSecret, String senderSecret, int stream)
+            throws IOException {
+        Endpoint receiver = new Endpoint(receiverSecret, 1);
+        TcpLink link = new Endpoint(senderSecret, 1).transport.link("127.0.0.1:" + receiver.port, stream, 1);
         links.add(link);
         skippedNs += TimeUnit.SECONDS.toNanos(3);
 
@@ -147,14 +150,14 @@ class TcpTransportTest {
 
     @Test
     void shouldServeAPeerWhileSilentConnectionsExceedTheLimit() throws IOException {
-        End receiver = new End("a", 1);
+        Endpoint receiver = new Endpoint("a", 1);
         int extra = 20;
         for (int i = 0; i < Listener.MAX_UNAUTHENTICATED + extra; i++) {
             socket(receiver);
         }
         await(() -> receiver.refusals() >= extra);
 
-        send(opened(new End("a", 1), receiver.port), key(1), bytes(1000, 1));
+        send(opened(new Endpoint("a", 1), receiver.port), key(1), bytes(1000, 1));
         await(() -> !receiver.complete.isEmpty());
 
         assertThat(receiver.complete.get(key(1))).isEqualTo(bytes(1000, 1));
@@ -162,12 +165,12 @@ class TcpTransportTest {
 
     @Test
     void shouldFollowARotationWithoutLossAndRefuseTheRetiredSecret() throws IOException {
-        End receiver = new End("a", 1);
-        End sender = new End("a", 1);
+        Endpoint receiver = new Endpoint("a", 1);
+        Endpoint sender = new Endpoint("a", 1);
         TcpLink link = opened(sender, receiver.port);
         int bucket = 0;
         for (String phase : List.of("ab", "ba", "b")) {
-            for (End end : List.of(sender, receiver)) {
+            for (Endpoint end : List.of(sender, receiver)) {
                 end.secrets = secrets(phase);
                 send(link, key(++bucket), bytes(1000, bucket));
                 await(() -> link.queued() == 0);
@@ -216,9 +219,10 @@ class TcpTransportTest {
 
     @Test
     void shouldWriteNothingOnceAnItemIsAbandonedAndLetOnlyOneSenderWriteIt() throws IOException {
-        End receiver = new End("", 1);
-        TcpLink slow = opened(new End("", 1), wire(receiver, Fault.SLOW, 1000).port());
-        TcpLink fast = opened(new End("", 1), receiver.port);
+        Endpoint receiver = new Endpoint("", 1);
+        TcpLink slow =
+                opened(new Endpoint("", 1), wire(receiver, Fault.SLOW, 1000).port());
+        TcpLink fast = opened(new Endpoint("", 1), receiver.port);
         FrameKey otherSenderKey = FrameKey.weights(1, 1, 1, 5, 1);
         send(slow, key(1), bytes(100_000, 1));
         await(() -> receiver.transport.isReceiving(key(1)));
@@ -237,8 +241,8 @@ class TcpTransportTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "a"})
     void shouldNeverDeliverWhatWasOverwrittenAfterCancelling(String secret) throws IOException {
-        End receiver = new End(secret, 1);
-        TcpLink link = opened(new End(secret, 1), receiver.port);
+        Endpoint receiver = new Endpoint(secret, 1);
+        TcpLink link = opened(new Endpoint(secret, 1), receiver.port);
         Random random = new Random(3);
         byte[] zeros = new byte[ITEM_BYTES];
         for (int bucket = 0; bucket < 30; bucket++) {
@@ -263,8 +267,8 @@ class TcpTransportTest {
 
     @Test
     void shouldLetAStepsItemOvertakeOptimizerState() throws IOException {
-        End receiver = new End("", 1);
-        TcpLink link = opened(new End("", 1), receiver.port);
+        Endpoint receiver = new Endpoint("", 1);
+        TcpLink link = opened(new Endpoint("", 1), receiver.port);
         FrameKey state = FrameKey.state(1, 1, 1, 0, 1);
 
         // larger than the socket buffers, which fill while this thread grants no memory
@@ -277,30 +281,30 @@ class TcpTransportTest {
 
     @Test
     void shouldListenOnceItsPortIsFree() throws IOException {
-        End receiver;
+        Endpoint receiver;
         try (ServerSocket predecessor = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            receiver = new End("", 1, predecessor.getLocalPort());
+            receiver = new Endpoint("", 1, predecessor.getLocalPort());
         }
 
-        send(opened(new End("", 1), receiver.port), key(1), bytes(10, 1));
+        send(opened(new Endpoint("", 1), receiver.port), key(1), bytes(10, 1));
         await(() -> !receiver.complete.isEmpty());
 
         assertThat(receiver.complete.get(key(1))).isEqualTo(bytes(10, 1));
     }
 
-    private FaultyWire wire(End to, Fault fault, int faultOffset) throws IOException {
+    private FaultyWire wire(Endpoint to, Fault fault, int faultOffset) throws IOException {
         FaultyWire wire = new FaultyWire(to.port, fault, faultOffset);
         open.add(wire);
         return wire;
     }
 
-    private Socket socket(End to) throws IOException {
+    private Socket socket(Endpoint to) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), to.port);
         open.add(socket);
         return socket;
     }
 
-    private TcpLink opened(End from, int port) {
+    private TcpLink opened(Endpoint from, int port) {
         TcpLink link = from.transport.link("127.0.0.1:" + port, STREAM, 1);
         links.add(link);
         await(link::isOpen);
@@ -353,7 +357,7 @@ class TcpTransportTest {
         }
     }
 
-    private final class End implements TcpSink {
+    private final class Endpoint implements TcpSink {
         final Map<FrameKey, ByteBuffer> granted = new HashMap<>();
         final Map<FrameKey, ByteBuffer> complete = new LinkedHashMap<>();
         final int port;
@@ -361,11 +365,11 @@ class TcpTransportTest {
         volatile List<SecretKeySpec> secrets;
         private long refusals;
 
-        End(String letters, int threads) throws IOException {
+        Endpoint(String letters, int threads) throws IOException {
             this(letters, threads, freePort());
         }
 
-        End(String letters, int threads, int port) {
+        Endpoint(String letters, int threads, int port) {
             this.port = port;
             this.secrets = secrets(letters);
             this.transport = new TcpTransport(

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 
 /**
  * Fuzzes the record reader. A malformed record must close its connection, leave the thread running and release every
@@ -45,9 +45,9 @@ class WrongRecordTest implements Fuzzed, TcpSink {
 
     @Test
     void shouldReceiveOrRefuseAnyRecords(Random random) throws Exception {
-        List<WrongInputs> readers = readers(null);
+        List<MalformedInputs> readers = readers(null);
         try {
-            for (WrongInputs reader : readers) {
+            for (MalformedInputs reader : readers) {
                 completed.set(0);
                 reader.run(200, random);
                 assertThat(completed).hasValueGreaterThanOrEqualTo(2);
@@ -59,7 +59,7 @@ class WrongRecordTest implements Fuzzed, TcpSink {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws IOException {
+    public List<MalformedInputs> readers(Path folder) throws IOException {
         thread = new IoThread("records", failure -> closed.completeExceptionally(failure));
         listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         FrameKey weights = FrameKey.weights(1, 2, 3, 0, 4);
@@ -78,8 +78,8 @@ class WrongRecordTest implements Fuzzed, TcpSink {
                 inputs(records, input -> receive(onWire(input, seal()), seal())));
     }
 
-    private static WrongInputs inputs(byte[] sample, WrongInputs.Reader reader) {
-        return new WrongInputs(List.of(sample), null, MAX_MEMORY, reader);
+    private static MalformedInputs inputs(byte[] sample, MalformedInputs.Reader reader) {
+        return new MalformedInputs(List.of(sample), null, MAX_MEMORY, reader);
     }
 
     private static RecordSeal seal() {

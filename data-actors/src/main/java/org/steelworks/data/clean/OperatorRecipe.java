@@ -39,7 +39,10 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
 
     /** Describes the first model file that has changed since the operators were created, if any. */
     public Optional<String> changedModel() {
-        return models.stream().map(ModelFile::detectChange).flatMap(Optional::stream).findFirst();
+        return models.stream()
+                .map(ModelFile::detectChange)
+                .flatMap(Optional::stream)
+                .findFirst();
     }
 
     /** The length below which text files are split for the filters, in characters. */

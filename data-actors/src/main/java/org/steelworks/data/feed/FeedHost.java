@@ -34,7 +34,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     private static final Duration FAILOVER_GRACE = Duration.ofMinutes(1);
 
     /** A message to a host. */
-    public sealed interface Command permits Feed, Over, AskerGone {}
+    public sealed interface Command permits Feed, SupervisorStopped, RequesterTerminated {}
 
     /**
      * Opens the shards of a run and sends the outcome to {@code replyTo}.
@@ -44,11 +44,11 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     public record Feed(ShardRequest request, long fence, ActorRef<ShardSupervisor.Answer> replyTo)
             implements Command, WireMessage {}
 
-    private record Over(RunId run) implements Command {}
+    private record SupervisorStopped(RunId run) implements Command {}
 
-    private record AskerGone(RunId run, ActorRef<ShardSupervisor.Answer> requester) implements Command {}
+    private record RequesterTerminated(RunId run, ActorRef<ShardSupervisor.Answer> requester) implements Command {}
 
-    private static final class Held {
+    private static final class HostedRun {
         private final ActorRef<ShardSupervisor.Command> supervisor;
         private final ActorRef<ShardSupervisor.Answer> requester;
         private long fence;
@@ -59,7 +59,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         /** Whether the requester has terminated. */
         private boolean orphan;
 
-        Held(ActorRef<ShardSupervisor.Command> supervisor, Feed feed) {
+        HostedRun(ActorRef<ShardSupervisor.Command> supervisor, Feed feed) {
             this.supervisor = supervisor;
             this.requester = feed.replyTo();
             this.fence = feed.fence();
@@ -76,7 +76,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     private final FeedAgent agent;
     private final ShardCopies copies;
     private final String node;
-    private final Map<RunId, Held> runs = new HashMap<>();
+    private final Map<RunId, HostedRun> runs = new HashMap<>();
 
     /**
      * Creates a host.
@@ -90,7 +90,8 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         return Behaviors.setup(context -> new FeedHost(context, agent, copies, node, register));
     }
 
-    private FeedHost(ActorContext<Command> context, FeedAgent agent, ShardCopies copies, String node, boolean register) {
+    private FeedHost(
+            ActorContext<Command> context, FeedAgent agent, ShardCopies copies, String node, boolean register) {
         super(context);
         this.agent = agent;
         this.copies = copies;
@@ -104,14 +105,14 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Feed.class, this::onFeed)
-                .onMessage(Over.class, this::onSupervisorStopped)
-                .onMessage(AskerGone.class, this::onRequesterTerminated)
+                .onMessage(SupervisorStopped.class, this::onSupervisorStopped)
+                .onMessage(RequesterTerminated.class, this::onRequesterTerminated)
                 .build();
     }
 
     private Behavior<Command> onFeed(Feed feed) {
         RunId run = feed.request().run();
-        Held current = runs.get(run);
+        HostedRun current = runs.get(run);
         if (current == null) {
             begin(feed);
         } else if (current.requester.equals(feed.replyTo()) && !current.ending) {
@@ -138,14 +139,14 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         }
         ActorRef<ShardSupervisor.Command> supervisor =
                 getContext().spawnAnonymous(ShardSupervisor.create(agent, copies, node), DispatcherSelector.blocking());
-        getContext().watchWith(supervisor, new Over(run));
-        getContext().watchWith(feed.replyTo(), new AskerGone(run, feed.replyTo()));
-        runs.put(run, new Held(supervisor, feed));
+        getContext().watchWith(supervisor, new SupervisorStopped(run));
+        getContext().watchWith(feed.replyTo(), new RequesterTerminated(run, feed.replyTo()));
+        runs.put(run, new HostedRun(supervisor, feed));
         supervisor.tell(new ShardSupervisor.Open(feed.request(), feed.replyTo()));
     }
 
-    private Behavior<Command> onSupervisorStopped(Over stopped) {
-        Held ended = runs.remove(stopped.run());
+    private Behavior<Command> onSupervisorStopped(SupervisorStopped stopped) {
+        HostedRun ended = runs.remove(stopped.run());
         getContext().unwatch(ended.requester);
         if (!ended.ending) {
             ended.requester.tell(new ShardSupervisor.FeedFailed(
@@ -157,8 +158,8 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         return this;
     }
 
-    private Behavior<Command> onRequesterTerminated(AskerGone gone) {
-        Held current = runs.get(gone.run());
+    private Behavior<Command> onRequesterTerminated(RequesterTerminated gone) {
+        HostedRun current = runs.get(gone.run());
         if (current == null || !current.requester.equals(gone.requester())) {
             return this;
         }

@@ -9,10 +9,10 @@ import org.steelworks.core.aeron.PeerId;
 /** A bounded, deduplicated queue of one member's outstanding leaf requests, earliest step first. Not thread-safe. */
 final class FeedMember {
     /** A request for one leaf. */
-    record Ask(long step, int leaf) {}
+    record LeafRequest(long step, int leaf) {}
 
     /** The result of enqueuing a request. */
-    enum Taken {
+    enum EnqueueResult {
         /** The request was queued. */
         WAITS,
         /** The leaf was already queued or in flight. */
@@ -23,9 +23,9 @@ final class FeedMember {
 
     private final PeerId peer;
     private final int maxWaiting;
-    private final TreeSet<Ask> waiting =
-            new TreeSet<>(Comparator.comparingLong(Ask::step).thenComparingInt(Ask::leaf));
-    private final Set<Ask> sending = new HashSet<>();
+    private final TreeSet<LeafRequest> waiting =
+            new TreeSet<>(Comparator.comparingLong(LeafRequest::step).thenComparingInt(LeafRequest::leaf));
+    private final Set<LeafRequest> sending = new HashSet<>();
     private int reading;
     private int streamCapacity = Integer.MAX_VALUE;
 
@@ -38,19 +38,19 @@ final class FeedMember {
         return peer;
     }
 
-    Taken request(Ask request) {
+    EnqueueResult request(LeafRequest request) {
         if (sending.contains(request) || !waiting.add(request)) {
-            return Taken.REPEATED;
+            return EnqueueResult.REPEATED;
         }
         if (waiting.size() <= maxWaiting) {
-            return Taken.WAITS;
+            return EnqueueResult.WAITS;
         }
         waiting.pollLast();
-        return Taken.CROWDED;
+        return EnqueueResult.CROWDED;
     }
 
     /** Returns the earliest requested leaf, or null if there is none. */
-    Ask next() {
+    LeafRequest next() {
         return waiting.isEmpty() ? null : waiting.first();
     }
 
@@ -70,7 +70,7 @@ final class FeedMember {
         streamCapacity = Math.max(1, queued);
     }
 
-    void begin(Ask request) {
+    void begin(LeafRequest request) {
         waiting.remove(request);
         sending.add(request);
     }
@@ -84,13 +84,13 @@ final class FeedMember {
     }
 
     /** Requeues a leaf that the stream rejected. */
-    void requeue(Ask request) {
+    void requeue(LeafRequest request) {
         sending.remove(request);
         waiting.add(request);
     }
 
     /** Marks a leaf as no longer in flight. If it was lost, the member will request it again. */
-    void end(Ask request) {
+    void end(LeafRequest request) {
         sending.remove(request);
     }
 }

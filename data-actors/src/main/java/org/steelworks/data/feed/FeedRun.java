@@ -12,7 +12,7 @@ import org.steelworks.core.frame.CreditFrame;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.data.feed.FeedCounters.Counter;
-import org.steelworks.data.feed.FeedMember.Ask;
+import org.steelworks.data.feed.FeedMember.LeafRequest;
 
 /**
  * Serves one generation of a run. Members are served round-robin, and each is limited to its share of the buffers, so a
@@ -79,13 +79,13 @@ final class FeedRun {
         int remaining = maxWaiting;
         for (long step = credit.firstStep(); step < credit.endStep() && remaining > 0 && leaves.size() > 0; step++) {
             for (int leaf = leaves.from(); leaf < leaves.to() && remaining > 0; leaf++) {
-                request(member, new Ask(step, leaf));
+                request(member, new LeafRequest(step, leaf));
                 remaining--;
             }
         }
     }
 
-    private void request(FeedMember member, Ask request) {
+    private void request(FeedMember member, LeafRequest request) {
         counters.add(Counter.ASKED);
         switch (member.request(request)) {
             case WAITS -> {}
@@ -124,7 +124,7 @@ final class FeedRun {
     }
 
     private boolean readNext(DataPlane plane, FeedMember member) {
-        Ask request = member.next();
+        LeafRequest request = member.next();
         if (request == null
                 || buffers.free() == 0
                 || !plane.connected(member.peer())
@@ -136,21 +136,26 @@ final class FeedRun {
         member.readStarted();
         Consumer<Throwable> done = error -> onRead(plane, member, request, bytes, error);
         try {
-            reader.read(order.source(request.step()), order.samples(request.step(), request.leaf()), bytes, () -> !retired, done);
+            reader.read(
+                    order.source(request.step()),
+                    order.samples(request.step(), request.leaf()),
+                    bytes,
+                    () -> !retired,
+                    done);
         } catch (RuntimeException e) {
             done.accept(e);
         }
         return true;
     }
 
-    private void onRead(DataPlane plane, FeedMember member, Ask request, ByteBuffer bytes, Throwable error) {
+    private void onRead(DataPlane plane, FeedMember member, LeafRequest request, ByteBuffer bytes, Throwable error) {
         member.readEnded();
         if (error != null && failure == null) {
             failure = error instanceof IOException known
                     ? known
                     : new IOException(
-                            "the samples of step " + request.step() + ", leaf " + request.leaf() + " of run " + order.run()
-                                    + " cannot be read (" + error + "); report this with the run's log",
+                            "the samples of step " + request.step() + ", leaf " + request.leaf() + " of run "
+                                    + order.run() + " cannot be read (" + error + "); report this with the run's log",
                             error);
         }
         if (retired || failure != null) {
@@ -161,8 +166,9 @@ final class FeedRun {
         }
     }
 
-    private void sendLeaf(DataPlane plane, FeedMember member, Ask request, ByteBuffer bytes) {
-        FrameKey key = FrameKey.block(order.run().tag(), order.generation(), request.step(), FrameKey.NONE, request.leaf());
+    private void sendLeaf(DataPlane plane, FeedMember member, LeafRequest request, ByteBuffer bytes) {
+        FrameKey key =
+                FrameKey.block(order.run().tag(), order.generation(), request.step(), FrameKey.NONE, request.leaf());
         SendResult result = plane.send(member.peer(), key, bytes, 0, bytes.limit(), (sent, outcome) -> {
             buffers.release(bytes);
             member.end(request);

@@ -36,9 +36,9 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
      */
     private static final int RESEND_TICKS_WHILE_OPENING = 60;
 
-    sealed interface Command permits Told, Tick, Serve, Add, Check {}
+    sealed interface Command permits Reply, Tick, Serve, Add, Check {}
 
-    private record Told(ShardSupervisor.Answer answer) implements Command {}
+    private record Reply(ShardSupervisor.Answer answer) implements Command {}
 
     private record Tick() implements Command {}
 
@@ -52,7 +52,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     record Check(ShardSupervisor.Check order) implements Command {}
 
     /** A message to the parent. */
-    sealed interface News {
+    sealed interface Event {
         ActorRef<Command> from();
     }
 
@@ -62,27 +62,27 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
      * @param reason why the node lacks the shards or has failed, or empty
      * @param opened the node's open shards, or null until they are open
      */
-    record Stands(
+    record Status(
             ActorRef<Command> from,
             String node,
-            FeedRule.Standing standing,
+            FeedRule.NodeStatus standing,
             String reason,
             ShardSupervisor.Opened opened)
-            implements News {}
+            implements Event {}
 
     /** The node's reply to {@link Add} or {@link Check}, or its hashing progress. */
-    record Answered(ActorRef<Command> from, ShardSupervisor.Answer answer) implements News {}
+    record Answered(ActorRef<Command> from, ShardSupervisor.Answer answer) implements Event {}
 
     private final ActorRef<FeedHost.Command> host;
     private final FeedHost.Feed feed;
-    private final ActorRef<News> parent;
+    private final ActorRef<Event> parent;
     private final LongSupplier nanoClock;
     /** All additions that the node should have open. */
     private final Set<ShardRequest.Added> added = new LinkedHashSet<>();
 
     private final Set<ShardRequest.Added> unanswered = new LinkedHashSet<>();
     private String node;
-    private FeedRule.Standing standing = FeedRule.Standing.ASKED;
+    private FeedRule.NodeStatus standing = FeedRule.NodeStatus.ASKED;
     private ShardSupervisor.Opened opened;
     private ShardSupervisor.Serve serve;
     private ShardSupervisor.Check check;
@@ -101,7 +101,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             String node,
             ShardRequest request,
             long fence,
-            ActorRef<News> parent,
+            ActorRef<Event> parent,
             LongSupplier nanoClock) {
         return Behaviors.setup(context -> Behaviors.withTimers(
                 timers -> new RemoteFeed(context, timers, host, node, request, fence, parent, nanoClock)));
@@ -114,12 +114,12 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             String node,
             ShardRequest request,
             long fence,
-            ActorRef<News> parent,
+            ActorRef<Event> parent,
             LongSupplier nanoClock) {
         super(context);
         this.host = host;
         this.node = node;
-        this.feed = new FeedHost.Feed(request, fence, context.messageAdapter(ShardSupervisor.Answer.class, Told::new));
+        this.feed = new FeedHost.Feed(request, fence, context.messageAdapter(ShardSupervisor.Answer.class, Reply::new));
         this.parent = parent;
         this.nanoClock = nanoClock;
         this.lastTickNs = nanoClock.getAsLong();
@@ -131,7 +131,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Told.class, this::onReply)
+                .onMessage(Reply.class, this::onReply)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Check.class, this::onCheck)
@@ -140,16 +140,16 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
                 .build();
     }
 
-    private Behavior<Command> onReply(Told reply) {
+    private Behavior<Command> onReply(Reply reply) {
         lastReplyNs = nanoClock.getAsLong();
         ShardSupervisor.Answer answer = reply.answer();
         if (answer instanceof ShardSupervisor.Opened openedReply) {
             onOpened(openedReply);
         } else if (answer instanceof ShardSupervisor.OpenFailed failed) {
             node = failed.node();
-            updateStatus(FeedRule.Standing.LACKS, failed.reason());
+            updateStatus(FeedRule.NodeStatus.LACKS, failed.reason());
         } else if (answer instanceof ShardSupervisor.FeedFailed failed) {
-            updateStatus(FeedRule.Standing.BROKE, failed.reason());
+            updateStatus(FeedRule.NodeStatus.BROKE, failed.reason());
         } else if (answer instanceof ShardSupervisor.Here here) {
             onHere(here);
         } else {
@@ -176,27 +176,27 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             sendAdditions();
             sendServe();
         }
-        if (standing == FeedRule.Standing.ASKED || standing == FeedRule.Standing.SILENT) {
-            updateStatus(FeedRule.Standing.HAS, "");
+        if (standing == FeedRule.NodeStatus.ASKED || standing == FeedRule.NodeStatus.SILENT) {
+            updateStatus(FeedRule.NodeStatus.HAS, "");
         }
     }
 
     private void onHere(ShardSupervisor.Here here) {
-        if (standing == FeedRule.Standing.ASKED) {
+        if (standing == FeedRule.NodeStatus.ASKED) {
             quietUntil = ticks + RESEND_TICKS_WHILE_OPENING;
         }
-        if (standing == FeedRule.Standing.SILENT) {
-            updateStatus(FeedRule.Standing.HAS, "");
+        if (standing == FeedRule.NodeStatus.SILENT) {
+            updateStatus(FeedRule.NodeStatus.HAS, "");
         }
         if (serve != null && here.generation() < serve.generation()) {
             sendServe();
         }
     }
 
-    private void updateStatus(FeedRule.Standing newStanding, String reason) {
+    private void updateStatus(FeedRule.NodeStatus newStanding, String reason) {
         standing = newStanding;
         quietUntil = 0;
-        parent.tell(new Stands(getContext().getSelf(), node, newStanding, reason, opened));
+        parent.tell(new Status(getContext().getSelf(), node, newStanding, reason, opened));
     }
 
     private Behavior<Command> onTick(Tick tick) {
@@ -206,7 +206,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             lastReplyNs = now;
         }
         lastTickNs = now;
-        boolean awaitingOpen = standing == FeedRule.Standing.ASKED || standing == FeedRule.Standing.SILENT;
+        boolean awaitingOpen = standing == FeedRule.NodeStatus.ASKED || standing == FeedRule.NodeStatus.SILENT;
         if (++ticks % RESEND_TICKS == 0) {
             if (awaitingOpen && ticks >= quietUntil) {
                 host.tell(feed);
@@ -216,8 +216,8 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
         }
         if (opened != null) {
             opened.supervisor().tell(new ShardSupervisor.Ping());
-            if (standing == FeedRule.Standing.HAS && now - lastReplyNs > SILENCE_TIMEOUT_NS) {
-                updateStatus(FeedRule.Standing.SILENT, "");
+            if (standing == FeedRule.NodeStatus.HAS && now - lastReplyNs > SILENCE_TIMEOUT_NS) {
+                updateStatus(FeedRule.NodeStatus.SILENT, "");
             }
         }
         return this;
@@ -242,7 +242,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     }
 
     private void sendCheck() {
-        if (check != null && standing == FeedRule.Standing.HAS) {
+        if (check != null && standing == FeedRule.NodeStatus.HAS) {
             opened.supervisor().tell(check);
         }
     }

@@ -23,7 +23,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedRule;
-import org.steelworks.data.plan.FeedRule.Standing;
+import org.steelworks.data.plan.FeedRule.NodeStatus;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
@@ -60,7 +60,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /** A message to the feeder. */
-    public sealed interface Command permits Serve, Offer, Keep, Check, Hosts, Told, Gone, Tick {}
+    public sealed interface Command permits Serve, Offer, Keep, Check, Hosts, ChildEvent, Gone, Tick {}
 
     /** Serves this generation. */
     public record Serve(ShardSupervisor.Serve order) implements Command {}
@@ -87,7 +87,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private record Hosts(Set<ActorRef<FeedHost.Command>> present) implements Command {}
 
-    private record Told(RemoteFeed.News news) implements Command {}
+    private record ChildEvent(RemoteFeed.Event news) implements Command {}
 
     private record Gone(ActorRef<RemoteFeed.Command> child) implements Command {}
 
@@ -138,19 +138,19 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     public record OwnNode(ActorRef<FeedHost.Command> host, String name, boolean joinable) {}
 
     /** The state of one candidate node. */
-    private static final class Seat {
+    private static final class Candidate {
         private final ActorRef<FeedHost.Command> host;
         private final boolean own;
         /** The number of additions already included in the node's initial request. */
         private final int initialAdditions;
 
         private final Map<ShardRequest.Added, ShardSupervisor.Answer> answers = new HashMap<>();
-        private RemoteFeed.Stands status;
+        private RemoteFeed.Status status;
         private Reason hashing;
         private long checkRequested;
         private long checkPassed;
 
-        Seat(ActorRef<FeedHost.Command> host, boolean own, int initialAdditions, RemoteFeed.Stands status) {
+        Candidate(ActorRef<FeedHost.Command> host, boolean own, int initialAdditions, RemoteFeed.Status status) {
             this.host = host;
             this.own = own;
             this.initialAdditions = initialAdditions;
@@ -162,9 +162,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private final OwnNode own;
     private final ActorRef<Report> owner;
     private final LongSupplier nanoClock;
-    private final ActorRef<RemoteFeed.News> events;
+    private final ActorRef<RemoteFeed.Event> events;
     private final long startNs;
-    private final Map<ActorRef<RemoteFeed.Command>, Seat> candidates = new LinkedHashMap<>();
+    private final Map<ActorRef<RemoteFeed.Command>, Candidate> candidates = new LinkedHashMap<>();
     private final Set<ActorRef<FeedHost.Command>> asked = new HashSet<>();
     private final List<Keep> additions = new ArrayList<>();
     private ShardRequest request;
@@ -217,7 +217,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         this.own = own;
         this.owner = owner;
         this.nanoClock = nanoClock;
-        this.events = context.messageAdapter(RemoteFeed.News.class, Told::new);
+        this.events = context.messageAdapter(RemoteFeed.Event.class, ChildEvent::new);
         this.startNs = nanoClock.getAsLong();
         this.lastRetryNs = startNs;
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
@@ -230,7 +230,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Hosts.class, this::onHosts)
-                .onMessage(Told.class, this::onChildEvent)
+                .onMessage(ChildEvent.class, this::onChildEvent)
                 .onMessage(Gone.class, this::onGone)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(Serve.class, this::onServe)
@@ -260,19 +260,20 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         getContext().watchWith(child, new Gone(child));
         candidates.put(
                 child,
-                new Seat(host, isOwn, additions.size(), new RemoteFeed.Stands(child, name, Standing.ASKED, "", null)));
+                new Candidate(
+                        host, isOwn, additions.size(), new RemoteFeed.Status(child, name, NodeStatus.ASKED, "", null)));
         if (pendingOffer != null) {
             child.tell(new RemoteFeed.Add(pendingOffer));
         }
         return child;
     }
 
-    private Behavior<Command> onChildEvent(Told event) {
-        Seat candidate = candidates.get(event.news().from());
+    private Behavior<Command> onChildEvent(ChildEvent event) {
+        Candidate candidate = candidates.get(event.news().from());
         if (candidate == null) {
             return this;
         }
-        if (event.news() instanceof RemoteFeed.Stands status) {
+        if (event.news() instanceof RemoteFeed.Status status) {
             if (!status.reason().isEmpty()) {
                 getContext()
                         .getLog()
@@ -299,7 +300,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     private Behavior<Command> onGone(Gone gone) {
-        Seat candidate = candidates.remove(gone.child());
+        Candidate candidate = candidates.remove(gone.child());
         if (candidate == null) {
             return this;
         }
@@ -327,12 +328,13 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             return;
         }
         List<ActorRef<RemoteFeed.Command>> order = new ArrayList<>(candidates.keySet());
-        List<FeedRule.Seat> statuses = new ArrayList<>();
+        List<FeedRule.Candidate> statuses = new ArrayList<>();
         order.forEach(child -> statuses.add(standing(candidates.get(child))));
         if (ownChild == null) {
-            statuses.add(new FeedRule.Seat(own.name(), true, Standing.UNASKED, ""));
+            statuses.add(new FeedRule.Candidate(own.name(), true, NodeStatus.UNASKED, ""));
         }
-        FeedRule.Again again = new FeedRule.Again(nanoClock.getAsLong() - lastRetryNs >= RETRY_INTERVAL_NS, ready && !finalRetryDone);
+        FeedRule.Retry again =
+                new FeedRule.Retry(nanoClock.getAsLong() - lastRetryNs >= RETRY_INTERVAL_NS, ready && !finalRetryDone);
         FeedRule.Decision decision =
                 FeedRule.decide(statuses, order.indexOf(current), failoverReason, request.begins(), others(), again);
         if (decision instanceof FeedRule.Take select) {
@@ -345,7 +347,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             retryNodes();
         } else if (decision instanceof FeedRule.Wait wait) {
             // Keep the reported reason unchanged during periodic retries.
-            retryPending &= statuses.stream().anyMatch(candidate -> candidate.standing() == Standing.ASKED);
+            retryPending &= statuses.stream().anyMatch(candidate -> candidate.standing() == NodeStatus.ASKED);
             if (!retryPending) {
                 waits(wait.reason().is(ReasonCode.FEED_OPENING) ? hashing().orElse(wait.reason()) : wait.reason());
             }
@@ -359,7 +361,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     private Optional<Reason> hashing() {
         return candidates.values().stream()
-                .filter(candidate -> candidate.hashing != null && candidate.status.standing() == Standing.ASKED)
+                .filter(candidate -> candidate.hashing != null && candidate.status.standing() == NodeStatus.ASKED)
                 .findFirst()
                 .map(candidate -> candidate.hashing);
     }
@@ -367,11 +369,11 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private void retryNodes() {
         lastRetryNs = nanoClock.getAsLong();
         List<ActorRef<RemoteFeed.Command>> lacking = candidates.keySet().stream()
-                .filter(child -> standing(candidates.get(child)).standing() == Standing.LACKS)
+                .filter(child -> standing(candidates.get(child)).standing() == NodeStatus.LACKS)
                 .toList();
         for (ActorRef<RemoteFeed.Command> child : lacking) {
-            FeedRule.Seat previous = standing(candidates.get(child));
-            Seat candidate = candidates.remove(child);
+            FeedRule.Candidate previous = standing(candidates.get(child));
+            Candidate candidate = candidates.remove(child);
             if (child.equals(current)) {
                 current = null;
                 failoverReason = ReasonCode.FEED_BROKE.of(previous.node(), previous.reason());
@@ -382,39 +384,41 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         }
     }
 
-    private FeedRule.Others others() {
+    private FeedRule.JoinOutlook others() {
         if (!own.joinable()) {
-            return FeedRule.Others.NONE;
+            return FeedRule.JoinOutlook.NONE;
         }
         long uptime = getContext().getSystem().uptime();
-        if (uptime < REJOIN_WAIT_S || (uptime < CLUSTER_FORMATION_S && nanoClock.getAsLong() - startNs < DISCOVERY_WAIT_NS)) {
-            return FeedRule.Others.AWAITED;
+        if (uptime < REJOIN_WAIT_S
+                || (uptime < CLUSTER_FORMATION_S && nanoClock.getAsLong() - startNs < DISCOVERY_WAIT_NS)) {
+            return FeedRule.JoinOutlook.AWAITED;
         }
         boolean keepWaiting = ready || nanoClock.getAsLong() - startNs < SHARD_WAIT_NS;
-        return keepWaiting ? FeedRule.Others.MAY_COME : FeedRule.Others.NONE;
+        return keepWaiting ? FeedRule.JoinOutlook.MAY_COME : FeedRule.JoinOutlook.NONE;
     }
 
     /** Returns a node's status, taking into account the shards added since its initial request. */
-    private FeedRule.Seat standing(Seat candidate) {
-        RemoteFeed.Stands status = candidate.status;
-        Standing standing = status.standing();
+    private FeedRule.Candidate standing(Candidate candidate) {
+        RemoteFeed.Status status = candidate.status;
+        NodeStatus standing = status.standing();
         String reason = status.reason();
-        boolean opened = standing == Standing.HAS || standing == Standing.SILENT;
-        for (Keep addition : opened ? additions.subList(candidate.initialAdditions, additions.size()) : List.<Keep>of()) {
+        boolean opened = standing == NodeStatus.HAS || standing == NodeStatus.SILENT;
+        for (Keep addition :
+                opened ? additions.subList(candidate.initialAdditions, additions.size()) : List.<Keep>of()) {
             ShardSupervisor.Answer answer = candidate.answers.get(addition.added());
             if (answer == null) {
-                standing = standing == Standing.HAS ? Standing.ASKED : standing;
+                standing = standing == NodeStatus.HAS ? NodeStatus.ASKED : standing;
             } else if (answer instanceof ShardSupervisor.AddFailed failed) {
-                return new FeedRule.Seat(status.node(), candidate.own, Standing.LACKS, failed.reason());
+                return new FeedRule.Candidate(status.node(), candidate.own, NodeStatus.LACKS, failed.reason());
             } else if (!same(((ShardSupervisor.Added) answer).shards(), addition.shards())) {
-                return new FeedRule.Seat(
+                return new FeedRule.Candidate(
                         status.node(),
                         candidate.own,
-                        Standing.LACKS,
+                        NodeStatus.LACKS,
                         "it has other shards under " + addition.added().paths());
             }
         }
-        return new FeedRule.Seat(status.node(), candidate.own, standing, reason);
+        return new FeedRule.Candidate(status.node(), candidate.own, standing, reason);
     }
 
     private static boolean same(List<ListedShard> found, List<ListedShard> listed) {
@@ -425,7 +429,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     private void select(ActorRef<RemoteFeed.Command> child, Reason reason) {
-        Seat candidate = candidates.get(child);
+        Candidate candidate = candidates.get(child);
         ShardListing listing = candidate.status.opened().listing();
         if (request.begins()) {
             String difference = difference(candidate.status);
@@ -454,11 +458,12 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     }
 
     /** Returns an error if nodes have different shards under the run's paths, or an empty string if they agree. */
-    private String difference(RemoteFeed.Stands first) {
-        for (Seat candidate : candidates.values()) {
+    private String difference(RemoteFeed.Status first) {
+        for (Candidate candidate : candidates.values()) {
             if (candidate.status.opened() != null) {
-                String difference =
-                        first.opened().listing().difference(candidate.status.opened().listing());
+                String difference = first.opened()
+                        .listing()
+                        .difference(candidate.status.opened().listing());
                 if (!difference.isEmpty()) {
                     return "nodes have different shards under the paths of data.train, so neither set is used for "
                             + "training: of "
@@ -507,16 +512,17 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             return;
         }
         boolean passed = true;
-        for (Map.Entry<ActorRef<RemoteFeed.Command>, Seat> entry : candidates.entrySet()) {
-            Seat candidate = entry.getValue();
-            boolean wasRead = entry.getKey().equals(current) || pendingCheck.nodes().contains(candidate.status.node());
-            if (wasRead && standing(candidate).standing() == Standing.HAS) {
+        for (Map.Entry<ActorRef<RemoteFeed.Command>, Candidate> entry : candidates.entrySet()) {
+            Candidate candidate = entry.getValue();
+            boolean wasRead =
+                    entry.getKey().equals(current) || pendingCheck.nodes().contains(candidate.status.node());
+            if (wasRead && standing(candidate).standing() == NodeStatus.HAS) {
                 passed &= candidate.checkPassed == checks;
                 if (candidate.checkRequested < checks) {
                     candidate.checkRequested = checks;
                     entry.getKey()
-                            .tell(new RemoteFeed.Check(
-                                    new ShardSupervisor.Check(checks, pendingCheck.sha256(), pendingCheck.bytesPerSecond())));
+                            .tell(new RemoteFeed.Check(new ShardSupervisor.Check(
+                                    checks, pendingCheck.sha256(), pendingCheck.bytesPerSecond())));
                 }
             }
         }
@@ -547,18 +553,18 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         if (pendingOffer == null) {
             return;
         }
-        Seat feeding = current == null ? null : candidates.get(current);
+        Candidate feeding = current == null ? null : candidates.get(current);
         ShardSupervisor.Answer first = feeding == null ? null : feeding.answers.get(pendingOffer);
         if (first instanceof ShardSupervisor.Added added) {
             offered(added);
             return;
         }
-        if (feeding != null && first == null && feeding.status.standing() == Standing.HAS) {
+        if (feeding != null && first == null && feeding.status.standing() == NodeStatus.HAS) {
             return;
         }
         boolean awaitingReply = false;
         List<String> refusals = new ArrayList<>();
-        for (Seat candidate : candidates.values()) {
+        for (Candidate candidate : candidates.values()) {
             ShardSupervisor.Answer answer = candidate.answers.get(pendingOffer);
             if (answer instanceof ShardSupervisor.Added added) {
                 offered(added);
@@ -567,7 +573,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             if (answer instanceof ShardSupervisor.AddFailed failed) {
                 refusals.add(candidate.status.node() + ": " + failed.reason());
             }
-            awaitingReply |= answer == null && standing(candidate).standing() == Standing.HAS;
+            awaitingReply |= answer == null && standing(candidate).standing() == NodeStatus.HAS;
         }
         if (!awaitingReply) {
             ShardRequest.Added refused = pendingOffer;

@@ -81,10 +81,12 @@ public final class RunShards implements AutoCloseable {
     private static RunShards openLocal(ShardRequest request, ShardCopies copies, HashProgress progress)
             throws IOException {
         FeedOrder.leafBytes(request.sequenceLength() + 1, request.plan());
-        ShardMixture files = ShardMixture.open(TRAIN, localPaths(request.sets(), copies), request.expectation(), progress);
+        ShardMixture files =
+                ShardMixture.open(TRAIN, localPaths(request.sets(), copies), request.expectation(), progress);
         try {
             for (ShardRequest.Added added : request.added()) {
-                files = files.with(added.set(), ShardSet.open(localPaths(added, copies), request.expectation(), progress));
+                files = files.with(
+                        added.set(), ShardSet.open(localPaths(added, copies), request.expectation(), progress));
             }
             requireListingFits(files.listed());
             List<String> notes = new ArrayList<>(files.notes());
@@ -111,7 +113,10 @@ public final class RunShards implements AutoCloseable {
             return new RunShards(request, copies, files, null, listing, null);
         }
         ShardMixture validation = ShardMixture.open(
-                VALIDATION, localPaths(requested.sets(), copies), request.expectation(ShardSet.Arrangement.AS_PACKED), progress);
+                VALIDATION,
+                localPaths(requested.sets(), copies),
+                request.expectation(ShardSet.Arrangement.AS_PACKED),
+                progress);
         try {
             requireListingFits(concat(files.listed(), validation.listed()));
             DataLedger ledger = validation.begin().ledger();
@@ -156,7 +161,9 @@ public final class RunShards implements AutoCloseable {
     }
 
     private static List<Path> localPaths(ShardRequest.Added added, ShardCopies copies) {
-        return added.paths().stream().map(path -> copies.localPath(Path.of(path))).toList();
+        return added.paths().stream()
+                .map(path -> copies.localPath(Path.of(path)))
+                .toList();
     }
 
     private static List<PackedWith> packed(ShardRequest request, ShardCopies copies) throws IOException {
@@ -216,9 +223,10 @@ public final class RunShards implements AutoCloseable {
 
     /** Hashes the files with this content again. See {@link ShardFile#verify}. */
     void verify(String sha256, long bytesPerSecond) throws IOException {
-        for (ShardSet.Member member :
-                members().filter(candidate -> candidate.entry().sha256().equals(sha256)).toList()) {
-            member.shard().verify(new ReadPace(bytesPerSecond));
+        for (ShardSet.Member member : members()
+                .filter(candidate -> candidate.entry().sha256().equals(sha256))
+                .toList()) {
+            member.shard().verify(new ReadThrottle(bytesPerSecond));
         }
     }
 

@@ -95,7 +95,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     private record FeedStopped(String reason) implements Command {}
 
-    private record NobodyReads(String failure) implements Command {}
+    private record ServingStopped(String failure) implements Command {}
 
     /** A message from a supervisor. */
     public sealed interface Answer extends WireMessage {
@@ -219,7 +219,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                 .onMessage(ShardsOpen.class, this::onShardsOpen)
                 .onMessage(ShardsRefused.class, this::onShardsRefused)
                 .onMessage(FeedStopped.class, this::onFeedStopped)
-                .onMessage(NobodyReads.class, this::onServingStopped)
+                .onMessage(ServingStopped.class, this::onServingStopped)
                 .onSignal(PostStop.class, signal -> onPostStop())
                 .build();
     }
@@ -473,13 +473,13 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                 getContext()
                         .pipeToSelf(
                                 agent.stopServing(run()),
-                                (done, error) -> new NobodyReads(error == null ? null : reason(error)));
+                                (done, error) -> new ServingStopped(error == null ? null : reason(error)));
                 yield this;
             }
         };
     }
 
-    private Behavior<Command> onServingStopped(NobodyReads answer) {
+    private Behavior<Command> onServingStopped(ServingStopped answer) {
         if (answer.failure() != null) {
             getContext().getLog().warn("shards of run {} stay open: {}", run(), answer.failure());
             shards = null;

@@ -49,7 +49,7 @@ final class FileTasks implements Closeable {
         this.toSkip = from.records();
         try {
             input = encoder.usesSteelLlmRules()
-                    ? new PackInput(file, new FormatScan.Found(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
+                    ? new PackInput(file, new FormatScan.Detection(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
                     : PackInput.open(file, encoder.rules().fields());
         } catch (FormatScan.NotRead e) {
             notRead = "the file was not read: " + e.getMessage();
@@ -143,7 +143,7 @@ final class FileTasks implements Closeable {
     }
 
     private OpenRecords compressedLines() throws IOException {
-        RawFile.Counted counted = RawFile.open(file.path(), 0);
+        RawFile.CountingStream counted = RawFile.open(file.path(), 0);
         return new OpenRecords(lines(RawFile.decompressed(file.name(), counted)), counted::count);
     }
 

@@ -15,7 +15,7 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.input.DatasetFolder;
 import org.steelworks.data.read.input.FolderFiles;
 import org.steelworks.data.read.input.NameRule;
-import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.ReadingRules;
 
 /**
@@ -74,7 +74,7 @@ record InputFiles(List<Input> files, List<String> notes) {
             return List.of(root);
         }
         List<Path> files = new ArrayList<>();
-        PassedOver skipped = new PassedOver();
+        SkippedFiles skipped = new SkippedFiles();
         for (Path file : FolderFiles.of(root, NameRule.ANY, skipped)) {
             String name = file.getFileName().toString();
             if (NOT_DOCUMENTS.contains(name)) {

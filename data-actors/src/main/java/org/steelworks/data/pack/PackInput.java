@@ -12,7 +12,7 @@ import org.steelworks.data.read.input.FormatScan;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
 import org.steelworks.data.read.record.RawRecord;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.RecordSource;
@@ -21,7 +21,7 @@ import org.steelworks.data.read.unit.TextFiles;
 import org.steelworks.text.encoding.Encoding;
 
 /** Reads the texts of one input file, with the same readers as preprocessing. */
-record PackInput(InputFiles.Input file, FormatScan.Found found) {
+record PackInput(InputFiles.Input file, FormatScan.Detection found) {
     static final int MAX_LINE_BYTES = 1 << 29;
 
     private static final int REPORT_EVERY_ROWS = 256;
@@ -34,8 +34,8 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
     record Row(String text, Reject reject) {}
 
     static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
-        FormatScan.Found found = fields == FieldRule.WANJUAN
-                ? new FormatScan.Found(RawFormat.WANJUAN, Container.LINES, Encoding.UTF_8)
+        FormatScan.Detection found = fields == FieldRule.WANJUAN
+                ? new FormatScan.Detection(RawFormat.WANJUAN, Container.LINES, Encoding.UTF_8)
                 : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.DEFAULT, MAX_LINE_BYTES).found();
         return new PackInput(file, found);
     }
@@ -62,7 +62,8 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
     /** Opens the file at its start. */
     OpenRecords records() throws IOException {
         int maxBytes = found.container() == Container.LINES ? MAX_LINE_BYTES : MAX_DOCUMENT_BYTES;
-        Reading reading = Reading.whole(maxBytes, ReadingRules.CORRECTED).withEncoding(found.encoding());
+        ReadOptions reading =
+                ReadOptions.whole(maxBytes, ReadingRules.CORRECTED).withEncoding(found.encoding());
         return OpenRecords.open(
                 file.path(), file.name(), found.container(), found.format().columns(TextField.TEXT), reading);
     }

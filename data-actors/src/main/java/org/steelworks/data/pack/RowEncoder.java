@@ -31,7 +31,10 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
             RawLine numbered = fromStart
                     ? line
                     : new RawLine(line.number() + 1, line.index(), line.bytes(), line.problem(), line.last());
-            rows.add(usesSteelLlmRules() ? encodeLikeSteelLlm(line) : corrected(line.number(), input.row(parser, numbered)));
+            rows.add(
+                    usesSteelLlmRules()
+                            ? encodeLikeSteelLlm(line)
+                            : corrected(line.number(), input.row(parser, numbered)));
         }
         return rows;
     }

@@ -11,7 +11,7 @@ import org.steelworks.core.reason.ReasonCode;
  */
 public final class FeedRule {
     /** A node's status with respect to a run's shards. */
-    public enum Standing {
+    public enum NodeStatus {
         /** Not yet asked to open the shards. Applies only to the coordinator's node. */
         UNASKED,
         /** The node is opening the shards. */
@@ -27,7 +27,7 @@ public final class FeedRule {
     }
 
     /** Whether more nodes may join the cluster. */
-    public enum Others {
+    public enum JoinOutlook {
         /** No more nodes are expected. */
         NONE,
         /** Nodes may join at any time. */
@@ -42,7 +42,7 @@ public final class FeedRule {
      * @param due whether the retry interval has elapsed. Applies while the run has no feed.
      * @param beforeFailing whether to retry once more before failing the run
      */
-    public record Again(boolean due, boolean beforeFailing) {}
+    public record Retry(boolean due, boolean beforeFailing) {}
 
     /**
      * A candidate node.
@@ -50,7 +50,7 @@ public final class FeedRule {
      * @param own whether it is the coordinator's node
      * @param reason why it lacks the shards or has failed, otherwise empty
      */
-    public record Seat(String node, boolean own, Standing standing, String reason) {}
+    public record Candidate(String node, boolean own, NodeStatus standing, String reason) {}
 
     /** An action and its reason. */
     public sealed interface Decision {
@@ -90,62 +90,73 @@ public final class FeedRule {
      * @param isNewRun whether the run is new. If so, all nodes must reply first, so that their shards can be compared.
      */
     public static Decision decide(
-            List<Seat> candidates, int current, Reason failoverReason, boolean isNewRun, Others others, Again retry) {
-        Seat currentNode = current < 0 ? null : candidates.get(current);
-        if (currentNode != null && currentNode.standing() == Standing.HAS) {
+            List<Candidate> candidates,
+            int current,
+            Reason failoverReason,
+            boolean isNewRun,
+            JoinOutlook others,
+            Retry retry) {
+        Candidate currentNode = current < 0 ? null : candidates.get(current);
+        if (currentNode != null && currentNode.standing() == NodeStatus.HAS) {
             return new Keep(ReasonCode.FEED_STAYS.of(currentNode.node()));
         }
-        List<String> opening = names(candidates, Standing.ASKED);
+        List<String> opening = names(candidates, NodeStatus.ASKED);
         if (isNewRun && !opening.isEmpty()) {
             return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", opening)));
         }
         int next = withShards(candidates);
         if (next >= 0) {
             return new Take(
-                    next, (currentNode == null ? failoverReason : lossReason(currentNode)).and(selectionReason(candidates.get(next), currentNode == null && failoverReason.isEmpty())));
+                    next,
+                    (currentNode == null ? failoverReason : lossReason(currentNode))
+                            .and(selectionReason(
+                                    candidates.get(next), currentNode == null && failoverReason.isEmpty())));
         }
         if (!opening.isEmpty()) {
             return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", opening)));
         }
-        boolean broke = candidates.stream().anyMatch(candidate -> candidate.standing() == Standing.BROKE);
-        boolean unasked = candidates.stream().anyMatch(candidate -> candidate.standing() == Standing.UNASKED);
-        if (unasked && others == Others.AWAITED && !broke) {
+        boolean broke = candidates.stream().anyMatch(candidate -> candidate.standing() == NodeStatus.BROKE);
+        boolean unasked = candidates.stream().anyMatch(candidate -> candidate.standing() == NodeStatus.UNASKED);
+        if (unasked && others == JoinOutlook.AWAITED && !broke) {
             return waiting(ReasonCode.FEED_AWAITS_NODES.of(), candidates, retry);
         }
         if (unasked) {
             return new AskOwn(withReasons(ReasonCode.NO_DATA_NODE_HAS_SHARDS.of(), candidates));
         }
-        if (currentNode != null && currentNode.standing() == Standing.SILENT) {
-            return waiting(withReasons(ReasonCode.ONLY_FEED_SILENT.of(currentNode.node()), candidates), candidates, retry);
+        if (currentNode != null && currentNode.standing() == NodeStatus.SILENT) {
+            return waiting(
+                    withReasons(ReasonCode.ONLY_FEED_SILENT.of(currentNode.node()), candidates), candidates, retry);
         }
-        if (!broke && others != Others.NONE) {
+        if (!broke && others != JoinOutlook.NONE) {
             return waiting(ReasonCode.FEED_AWAITS_SHARDS.of(noFeedReason(candidates)), candidates, retry);
         }
-        return retry.beforeFailing() && anyLacksShards(candidates) ? new AskAgain(true, noFeedReason(candidates)) : new Fail(noFeedReason(candidates));
+        return retry.beforeFailing() && anyLacksShards(candidates)
+                ? new AskAgain(true, noFeedReason(candidates))
+                : new Fail(noFeedReason(candidates));
     }
 
-    private static Decision waiting(Reason reason, List<Seat> candidates, Again retry) {
+    private static Decision waiting(Reason reason, List<Candidate> candidates, Retry retry) {
         return retry.due() && anyLacksShards(candidates) ? new AskAgain(false, reason) : new Wait(reason);
     }
 
-    private static boolean anyLacksShards(List<Seat> candidates) {
-        return candidates.stream().anyMatch(candidate -> candidate.standing() == Standing.LACKS);
+    private static boolean anyLacksShards(List<Candidate> candidates) {
+        return candidates.stream().anyMatch(candidate -> candidate.standing() == NodeStatus.LACKS);
     }
 
-    private static List<String> names(List<Seat> candidates, Standing standing) {
+    private static List<String> names(List<Candidate> candidates, NodeStatus standing) {
         return candidates.stream()
                 .filter(candidate -> candidate.standing() == standing)
-                .map(Seat::node)
+                .map(Candidate::node)
                 .toList();
     }
 
     /**
      * Returns the index of the first data node with the shards, else of the coordinator's node if it has them, else -1.
      */
-    private static int withShards(List<Seat> candidates) {
+    private static int withShards(List<Candidate> candidates) {
         int coordinatorIndex = -1;
         for (int i = 0; i < candidates.size(); i++) {
-            if (candidates.get(i).standing() == Standing.HAS) {
+            if (candidates.get(i).standing() == NodeStatus.HAS) {
                 if (!candidates.get(i).own()) {
                     return i;
                 }
@@ -155,7 +166,7 @@ public final class FeedRule {
         return coordinatorIndex;
     }
 
-    private static Reason lossReason(Seat lost) {
+    private static Reason lossReason(Candidate lost) {
         return switch (lost.standing()) {
             case SILENT -> ReasonCode.FEED_SILENT.of(lost.node());
             case ASKED -> ReasonCode.FEED_OUTDATED.of(lost.node());
@@ -163,11 +174,11 @@ public final class FeedRule {
         };
     }
 
-    private static Reason selectionReason(Seat next, boolean first) {
+    private static Reason selectionReason(Candidate next, boolean first) {
         return first ? ReasonCode.FEED_CHOSEN.of(next.node()) : ReasonCode.FEED_REPLACED.of(next.node());
     }
 
-    private static Reason withReasons(Reason summary, List<Seat> candidates) {
+    private static Reason withReasons(Reason summary, List<Candidate> candidates) {
         Reason details = Reason.all(candidates.stream()
                 .filter(candidate -> !candidate.reason().isEmpty())
                 .map(candidate -> ReasonCode.NAMED.of(candidate.node(), candidate.reason()))
@@ -175,7 +186,7 @@ public final class FeedRule {
         return details.isEmpty() ? summary : ReasonCode.NAMED.of(summary, details);
     }
 
-    private static Reason noFeedReason(List<Seat> candidates) {
+    private static Reason noFeedReason(List<Candidate> candidates) {
         return candidates.size() == 1
                 ? Reason.plain(candidates.get(0).reason())
                 : withReasons(ReasonCode.NO_NODE_HAS_SHARDS.of(), candidates);

@@ -26,7 +26,7 @@ final class DocumentSource implements RecordSource {
     private final ByteCursor in;
     private final int maxBytes;
     private final int maxChars;
-    private final Borders boundaries = new Borders();
+    private final Boundaries boundaries = new Boundaries();
     private byte[] text = new byte[1 << 12];
     private int size;
     private int charCount;
@@ -167,7 +167,7 @@ final class DocumentSource implements RecordSource {
     }
 
     /** The byte offsets of the latest boundaries at which the text can be split. */
-    private static final class Borders {
+    private static final class Boundaries {
         private int blankLine;
         private int line;
         private int sentence;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.steelworks.data.read.arrow.ArrowSource;
-import org.steelworks.data.read.format.OrdinaryReader;
+import org.steelworks.data.read.format.GenericReader;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.RawLine;
@@ -30,7 +30,7 @@ public final class FormatDetection {
 
     /** Returns the format that matches the record's keys, or empty if none matches or the record is unreadable. */
     public static Optional<RawFormat> of(RawLine line, TextField field) {
-        OrdinaryReader ordinary = new OrdinaryReader(field);
+        GenericReader ordinary = new GenericReader(field);
         RawParser parser = new RecordParser(
                 record -> {
                     RawFormat dataSet = field.in(record).isPresent() ? null : dataSetOf(record::has);

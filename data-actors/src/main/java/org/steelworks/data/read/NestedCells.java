@@ -30,11 +30,11 @@ final class NestedCells implements TableCells {
      * @param values the reader of a primitive node, or null for a group
      * @param omitsNulls see {@link NullMembers}
      */
-    private record Part(
+    private record SchemaNode(
             SchemaElement element,
             int defined,
             int repeated,
-            List<Part> parts,
+            List<SchemaNode> parts,
             TableColumn values,
             boolean omitsNulls) {
         boolean isRepeated() {
@@ -69,7 +69,7 @@ final class NestedCells implements TableCells {
     private final String writer;
     private final int maxPageBytes;
     private final List<TableColumn> all = new ArrayList<>();
-    private final Part root;
+    private final SchemaNode root;
     private int next;
 
     /** Reads the first pages. Corrupt data causes a {@link DamagedInput} or any runtime exception. */
@@ -83,7 +83,8 @@ final class NestedCells implements TableCells {
         this.root = part(List.of(), 0, 0, false);
     }
 
-    private Part part(List<String> parentPath, int defined, int repeated, boolean parentOmitsNulls) throws IOException {
+    private SchemaNode part(List<String> parentPath, int defined, int repeated, boolean parentOmitsNulls)
+            throws IOException {
         SchemaElement element = tree.get(next++);
         List<String> path = new ArrayList<>(parentPath);
         path.add(element.getName());
@@ -91,17 +92,17 @@ final class NestedCells implements TableCells {
         int definitionLevel = defined + (element.getRepetition_type() == FieldRepetitionType.REQUIRED ? 0 : 1);
         int repetitionLevel = repeated + (repeats ? 1 : 0);
         if (!element.isSetNum_children() || element.getNum_children() == 0) {
-            TableColumn values =
-                    new TableColumn(file, path, element, repetitionLevel, definitionLevel, chunks.of(path), writer, maxPageBytes);
+            TableColumn values = new TableColumn(
+                    file, path, element, repetitionLevel, definitionLevel, chunks.of(path), writer, maxPageBytes);
             all.add(values);
-            return new Part(element, definitionLevel, repetitionLevel, List.of(), values, false);
+            return new SchemaNode(element, definitionLevel, repetitionLevel, List.of(), values, false);
         }
         boolean omitsNulls = parentOmitsNulls || NullMembers.areOmittedIn(element.getName());
-        List<Part> parts = new ArrayList<>();
+        List<SchemaNode> parts = new ArrayList<>();
         for (int i = 0; i < element.getNum_children(); i++) {
             parts.add(part(path, definitionLevel, repetitionLevel, omitsNulls));
         }
-        return new Part(element, definitionLevel, repetitionLevel, parts, null, omitsNulls);
+        return new SchemaNode(element, definitionLevel, repetitionLevel, parts, null, omitsNulls);
     }
 
     @Override
@@ -110,7 +111,7 @@ final class NestedCells implements TableCells {
         write(root, row);
     }
 
-    private void write(Part part, RowBytes row) {
+    private void write(SchemaNode part, RowBytes row) {
         if (!part.isRepeated()) {
             writeSingle(part, row);
             return;
@@ -128,7 +129,7 @@ final class NestedCells implements TableCells {
         row.mark(']');
     }
 
-    private void writeSingle(Part part, RowBytes row) {
+    private void writeSingle(SchemaNode part, RowBytes row) {
         if (part.first().definitionLevel() < part.defined()) {
             skip(part);
             row.literal("null");
@@ -144,7 +145,7 @@ final class NestedCells implements TableCells {
     }
 
     /** Writes a list. The repeated node normally wraps the element, but older writers make it the element itself. */
-    private void writeList(Part repeating, RowBytes row) {
+    private void writeList(SchemaNode repeating, RowBytes row) {
         boolean wrapped =
                 repeating.parts().size() == 1 && !repeating.element().getName().equals("array");
         if (!wrapped) {
@@ -164,10 +165,10 @@ final class NestedCells implements TableCells {
         row.mark(']');
     }
 
-    private void writeStruct(Part part, RowBytes row) {
+    private void writeStruct(SchemaNode part, RowBytes row) {
         boolean first = true;
         row.mark('{');
-        for (Part member : part.parts()) {
+        for (SchemaNode member : part.parts()) {
             if (part.omitsNulls() && !member.isRepeated() && member.first().definitionLevel() < member.defined()) {
                 skip(member);
                 continue;
@@ -182,7 +183,7 @@ final class NestedCells implements TableCells {
         row.mark('}');
     }
 
-    private void entries(Part repeating, RowBytes row) {
+    private void entries(SchemaNode repeating, RowBytes row) {
         row.mark('{');
         if (repeating.first().definitionLevel() < repeating.defined()) {
             skip(repeating);
@@ -196,14 +197,14 @@ final class NestedCells implements TableCells {
         row.mark('}');
     }
 
-    private void writeEntry(Part repeating, RowBytes row) {
+    private void writeEntry(SchemaNode repeating, RowBytes row) {
         write(repeating.parts().get(0), row);
         row.mark(':');
         write(repeating.parts().get(1), row);
     }
 
     /** Skips a missing value, which still occupies one entry in each primitive column. */
-    private static void skip(Part part) {
+    private static void skip(SchemaNode part) {
         if (part.values() != null) {
             part.values().skip();
         }

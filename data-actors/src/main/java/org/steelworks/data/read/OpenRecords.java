@@ -12,14 +12,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import org.steelworks.core.digest.JsonPlace;
+import org.steelworks.core.digest.JsonErrorPosition;
 import org.steelworks.data.read.arrow.ArrowSource;
 import org.steelworks.data.read.office.OfficeReader;
 import org.steelworks.data.read.office.OfficeText;
 import org.steelworks.data.read.page.PageText;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.RawLine;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.RecordSource;
@@ -43,14 +43,14 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
      * @param name the file name, whose extension selects the compression
      * @param columns the columns to read if the file is a table
      */
-    public static OpenRecords open(Path path, String name, Container container, List<String> columns, Reading reading)
-            throws IOException {
+    public static OpenRecords open(
+            Path path, String name, Container container, List<String> columns, ReadOptions reading) throws IOException {
         return open(path, name, container, columns, TableLayout.ofTexts(columns), reading);
     }
 
     /** Opens a file with a custom layout for CSV files and workbooks. */
     public static OpenRecords open(
-            Path path, String name, Container container, List<String> columns, TableLayout layout, Reading reading)
+            Path path, String name, Container container, List<String> columns, TableLayout layout, ReadOptions reading)
             throws IOException {
         if (reading.rules() == ReadingRules.COMPAT) {
             Optional<String> error =
@@ -72,7 +72,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
                 : stream(path, name, container, layout, reading);
     }
 
-    private static OpenRecords office(Path path, Reading reading) throws IOException {
+    private static OpenRecords office(Path path, ReadOptions reading) throws IOException {
         try {
             OfficeText document = OfficeReader.shared().read(path);
             return new OpenRecords(documentSource(document.text(), reading).withLosses(document.losses()), () -> 0);
@@ -81,13 +81,13 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         }
     }
 
-    private static DocumentSource documentSource(String text, Reading reading) {
+    private static DocumentSource documentSource(String text, ReadOptions reading) {
         InputStream in = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
         return new DocumentSource(in, reading.maxRecordBytes(), reading.maxChars());
     }
 
     private static OpenRecords table(
-            Path path, Container container, List<String> columns, TableLayout layout, Reading reading)
+            Path path, Container container, List<String> columns, TableLayout layout, ReadOptions reading)
             throws IOException {
         try {
             if (container == Container.WORKBOOK) {
@@ -103,7 +103,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         }
     }
 
-    private static OpenRecords arrow(Path path, WantedColumns wanted, Reading reading) throws IOException {
+    private static OpenRecords arrow(Path path, WantedColumns wanted, ReadOptions reading) throws IOException {
         ArrowSource table = ArrowSource.open(path, wanted::has, reading.maxRecordBytes());
         try {
             wanted.check(table.names());
@@ -115,15 +115,15 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
     }
 
     /** Reports an error that affects the whole file. Only the file's first byte range reports it. */
-    private static OpenRecords unreadable(String problem, Reading reading) {
+    private static OpenRecords unreadable(String problem, ReadOptions reading) {
         return new OpenRecords(new UnreadableSource(problem, reading.start() == 0), () -> 0);
     }
 
-    private static OpenRecords stream(Path path, String name, Container container, TableLayout layout, Reading reading)
-            throws IOException {
+    private static OpenRecords stream(
+            Path path, String name, Container container, TableLayout layout, ReadOptions reading) throws IOException {
         boolean splittable = container.isDivisible(name);
         boolean fromStart = reading.start() == 0;
-        RawFile.Counted raw = RawFile.open(path, fromStart ? 0 : reading.start() - 1);
+        RawFile.CountingStream raw = RawFile.open(path, fromStart ? 0 : reading.start() - 1);
         try {
             InputStream content = content(name, raw, container, reading);
             long skipped = fromStart ? 0 : RawFile.skipToBoundary(content, reading.bytes() + 1) - 1;
@@ -156,7 +156,8 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
     }
 
     /** Pages and crawls are decoded later, and everything else becomes UTF-8 here. */
-    private static InputStream content(String name, RawFile.Counted raw, Container container, Reading reading) {
+    private static InputStream content(
+            String name, RawFile.CountingStream raw, Container container, ReadOptions reading) {
         boolean lines = container == Container.LINES
                 && reading.encoding() == Encoding.UTF_8
                 && reading.rules() == ReadingRules.CORRECTED;
@@ -167,11 +168,12 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
         return container == Container.HTML ? decompressed : Transcoded.of(decompressed, reading.encoding());
     }
 
-    private static RecordSource page(InputStream content, Reading reading) throws IOException {
+    private static RecordSource page(InputStream content, ReadOptions reading) throws IOException {
         try (content) {
             byte[] html = content.readNBytes(reading.maxRecordBytes() + 1);
             if (html.length > reading.maxRecordBytes()) {
-                return new UnreadableSource("the page has more than " + reading.maxRecordBytes() + " bytes; split it", true);
+                return new UnreadableSource(
+                        "the page has more than " + reading.maxRecordBytes() + " bytes; split it", true);
             }
             String text = PageText.of(html, reading.encoding());
             return text.isEmpty()
@@ -191,17 +193,21 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
             }
             parser.skipChildren();
             JsonToken trailingToken = parser.nextToken();
-            return trailingToken == null ? Optional.empty() : Optional.of("the file has more data after its JSON value");
+            return trailingToken == null
+                    ? Optional.empty()
+                    : Optional.of("the file has more data after its JSON value");
         } catch (DamagedInput e) {
             return Optional.of(e.getMessage());
         } catch (CharConversionException e) {
             return Optional.of("the file is not one JSON array: " + e.getMessage());
         } catch (JsonProcessingException e) {
-            return Optional.of("the file is not one JSON array" + JsonPlace.of(e) + ": " + e.getOriginalMessage());
+            return Optional.of(
+                    "the file is not one JSON array" + JsonErrorPosition.of(e) + ": " + e.getOriginalMessage());
         }
     }
 
-    private static Optional<String> findTableError(Path path, List<String> columns, Reading reading) throws IOException {
+    private static Optional<String> findTableError(Path path, List<String> columns, ReadOptions reading)
+            throws IOException {
         try (TableSource table = TableSource.open(path, columns, reading)) {
             for (RawLine row = table.next(); row != null; row = table.next()) {
                 if (table.isDamaged()) {

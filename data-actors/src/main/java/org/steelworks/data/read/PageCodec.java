@@ -26,7 +26,9 @@ final class PageCodec {
         try {
             return switch (codec) {
                 case SNAPPY -> snappy(compressed, page);
-                case ZSTD -> checkSize(page, length, Zstd.decompressByteArray(page, 0, length, compressed, 0, compressed.length));
+                case ZSTD ->
+                    checkSize(
+                            page, length, Zstd.decompressByteArray(page, 0, length, compressed, 0, compressed.length));
                 case GZIP -> gzip(compressed, page);
                 default ->
                     throw new DamagedInput("pages compressed with " + codec

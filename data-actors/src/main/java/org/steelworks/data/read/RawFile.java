@@ -34,11 +34,11 @@ public final class RawFile {
     }
 
     /** Counts the bytes read from disk, for progress. */
-    public static final class Counted extends FilterInputStream {
+    public static final class CountingStream extends FilterInputStream {
         private long count;
         private boolean failed;
 
-        Counted(InputStream in) {
+        CountingStream(InputStream in) {
             super(in);
         }
 
@@ -66,11 +66,11 @@ public final class RawFile {
     }
 
     /** Opens the file at offset {@code start}, without decompression. */
-    public static Counted open(Path path, long start) throws IOException {
+    public static CountingStream open(Path path, long start) throws IOException {
         FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
         try {
             channel.position(start);
-            return new Counted(new BufferedInputStream(Channels.newInputStream(channel), BUFFER_BYTES));
+            return new CountingStream(new BufferedInputStream(Channels.newInputStream(channel), BUFFER_BYTES));
         } catch (IOException e) {
             channel.close();
             throw e;
@@ -83,16 +83,16 @@ public final class RawFile {
      *
      * @param name the file name, whose extension selects the compression
      */
-    public static InputStream decompressed(String name, Counted compressed) {
-        return isCompressed(name) ? new Unpacked(name, compressed, false) : compressed;
+    public static InputStream decompressed(String name, CountingStream compressed) {
+        return isCompressed(name) ? new DecompressingStream(name, compressed, false) : compressed;
     }
 
     /**
      * Returns a decompressed stream that can resume after a corrupt gzip member, for line readers. See
      * {@link DamagedInput#resumes}.
      */
-    static InputStream resuming(String name, Counted compressed) {
-        return isCompressed(name) ? new Unpacked(name, compressed, true) : compressed;
+    static InputStream resuming(String name, CountingStream compressed) {
+        return isCompressed(name) ? new DecompressingStream(name, compressed, true) : compressed;
     }
 
     /**
@@ -168,16 +168,16 @@ public final class RawFile {
         }
     }
 
-    private static final class Unpacked extends BlockStream {
+    private static final class DecompressingStream extends BlockStream {
         private final String name;
-        private final Counted compressed;
+        private final CountingStream compressed;
         private final boolean resumes;
         private InputStream in;
         private long count;
         /** Rethrown by every later read, so that a lookahead cannot hide the error from the real reader. */
         private DamagedInput damage;
 
-        Unpacked(String name, Counted compressed, boolean resumes) {
+        DecompressingStream(String name, CountingStream compressed, boolean resumes) {
             this.resumes = resumes;
             this.name = name;
             this.compressed = compressed;

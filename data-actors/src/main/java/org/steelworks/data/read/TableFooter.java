@@ -58,7 +58,8 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         if (length < Container.PARQUET_MAGIC.length + TRAILER_BYTES) {
             throw new DamagedInput("the file is not a Parquet file: it has " + length + " bytes");
         }
-        ByteBuffer tail = ByteBuffer.wrap(bytes(file, length - TRAILER_BYTES, TRAILER_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer tail = ByteBuffer.wrap(bytes(file, length - TRAILER_BYTES, TRAILER_BYTES))
+                .order(ByteOrder.LITTLE_ENDIAN);
         int footer = tail.getInt();
         byte[] magic = new byte[Container.PARQUET_MAGIC.length];
         tail.get(magic);
@@ -68,7 +69,9 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
         if (!Arrays.equals(magic, Container.PARQUET_MAGIC)) {
             throw new DamagedInput("the Parquet file has no end marker: it is truncated, or is not Parquet");
         }
-        if (footer <= 0 || footer > MAX_FOOTER_BYTES || footer > length - TRAILER_BYTES - Container.PARQUET_MAGIC.length) {
+        if (footer <= 0
+                || footer > MAX_FOOTER_BYTES
+                || footer > length - TRAILER_BYTES - Container.PARQUET_MAGIC.length) {
             throw new DamagedInput(
                     "the Parquet file's footer cannot have " + Integer.toUnsignedString(footer) + " bytes");
         }
@@ -93,7 +96,8 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
             boolean isFlat = !element.isSetNum_children() || element.getNum_children() == 0;
             boolean notRepeated = element.getRepetition_type() != FieldRepetitionType.REPEATED;
             int subtreeEnd = subtreeEnd(schema, at, 1);
-            columns.add(new Column(element.getName(), isFlat && notRepeated, List.copyOf(schema.subList(at, subtreeEnd))));
+            columns.add(
+                    new Column(element.getName(), isFlat && notRepeated, List.copyOf(schema.subList(at, subtreeEnd))));
             at = subtreeEnd;
         }
         return columns;

@@ -14,7 +14,7 @@ import org.apache.parquet.format.RowGroup;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.ExpansionLimit;
 import org.steelworks.data.read.record.RawLine;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.RowBytes;
 
@@ -46,7 +46,7 @@ final class TableSource implements RecordSource {
     private long decompressedBytes;
     private long bytesRead;
 
-    private TableSource(FileChannel file, TableFooter footer, List<TableFooter.Column> columns, Reading reading)
+    private TableSource(FileChannel file, TableFooter footer, List<TableFooter.Column> columns, ReadOptions reading)
             throws IOException {
         this.file = file;
         this.columns = columns;
@@ -63,7 +63,7 @@ final class TableSource implements RecordSource {
      * @param wanted the columns to read if present, or empty for all columns
      * @throws DamagedInput if no row can be read
      */
-    static TableSource open(Path path, List<String> wanted, Reading reading) throws IOException {
+    static TableSource open(Path path, List<String> wanted, ReadOptions reading) throws IOException {
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
         try {
             TableFooter footer = TableFooter.read(file);
@@ -82,7 +82,7 @@ final class TableSource implements RecordSource {
                 .toList();
     }
 
-    private static List<RowGroup> groups(TableFooter footer, long fileBytes, Reading reading) throws DamagedInput {
+    private static List<RowGroup> groups(TableFooter footer, long fileBytes, ReadOptions reading) throws DamagedInput {
         List<RowGroup> groups = new ArrayList<>();
         for (RowGroup group : footer.metadata().getRow_groups()) {
             long start = fileBytes;

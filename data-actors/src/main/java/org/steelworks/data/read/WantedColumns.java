@@ -2,16 +2,16 @@ package org.steelworks.data.read;
 
 import java.util.List;
 import org.steelworks.data.read.record.DamagedInput;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /**
  * The columns to read from a Parquet or Arrow file.
  *
- * @param names the column names, or empty for all. A name normalized by {@link PlainKeys} matches all its spellings
+ * @param names the column names, or empty for all. A name normalized by {@link NormalizedKeys} matches all its spellings
  */
 record WantedColumns(List<String> names) {
     boolean has(String column) {
-        return names.isEmpty() || names.contains(column) || names.contains(PlainKeys.normalize(column));
+        return names.isEmpty() || names.contains(column) || names.contains(NormalizedKeys.normalize(column));
     }
 
     /** @throws DamagedInput if the table has none of them */

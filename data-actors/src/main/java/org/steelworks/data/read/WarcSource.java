@@ -194,7 +194,8 @@ final class WarcSource implements RecordSource {
         byte[] compressed = response.body().stream().readAllBytes();
         DeflateParameters parameters = new DeflateParameters();
         parameters.setWithZlibHeader(DeflateCompressorInputStream.matches(compressed, compressed.length));
-        try (InputStream inflated = new DeflateCompressorInputStream(new ByteArrayInputStream(compressed), parameters)) {
+        try (InputStream inflated =
+                new DeflateCompressorInputStream(new ByteArrayInputStream(compressed), parameters)) {
             return inflated.readNBytes(maxBytes + 1);
         }
     }

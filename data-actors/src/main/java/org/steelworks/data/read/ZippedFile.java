@@ -40,7 +40,8 @@ final class ZippedFile extends BlockStream {
         for (ZipArchiveEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
             String entryName = entry.getName();
             String fileName = entryName.substring(entryName.lastIndexOf('/') + 1);
-            boolean isMetadata = entryName.startsWith("__MACOSX/") || fileName.startsWith("._") || fileName.equals(".DS_Store");
+            boolean isMetadata =
+                    entryName.startsWith("__MACOSX/") || fileName.startsWith("._") || fileName.equals(".DS_Store");
             if (entry.isDirectory() || isMetadata) {
                 continue;
             }

@@ -63,7 +63,8 @@ public record ShardCopies(List<Copy> copies, Remote remote) {
      * @param digestsKnown whether {@code opener} checks expected digests. If so, S3 is contacted only if the local copies do
      *     not match.
      */
-    public <T> T fetchAndOpen(List<String> paths, boolean digestsKnown, HashProgress progress, Futures.Blocking<T> opener)
+    public <T> T fetchAndOpen(
+            List<String> paths, boolean digestsKnown, HashProgress progress, Futures.Blocking<T> opener)
             throws IOException {
         List<S3Url> urls =
                 paths.stream().filter(S3Url::isUrl).map(S3Url::parse).distinct().toList();

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import org.steelworks.core.digest.JsonPlace;
+import org.steelworks.core.digest.JsonErrorPosition;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
@@ -103,7 +103,7 @@ public record ShardIndex(
             root = JSON.readTree(Files.readString(file));
         } catch (JsonProcessingException e) {
             throw new InvalidShard(
-                    file + JsonPlace.of(e) + ": not valid JSON (" + e.getOriginalMessage()
+                    file + JsonErrorPosition.of(e) + ": not valid JSON (" + e.getOriginalMessage()
                             + "); pack the text again, or delete the file to read the shards without it",
                     e);
         }

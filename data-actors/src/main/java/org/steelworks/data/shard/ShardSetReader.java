@@ -67,7 +67,9 @@ final class ShardSetReader {
                     .thenComparing(candidate -> candidate.shard().file().toString()));
         }
         return used.map(candidate -> new ShardSet.Member(
-                        name(candidate.shard().file()), new ShardEntry(candidate.shard().sha256(), candidate.samples()), candidate.shard()))
+                        name(candidate.shard().file()),
+                        new ShardEntry(candidate.shard().sha256(), candidate.samples()),
+                        candidate.shard()))
                 .toList();
     }
 

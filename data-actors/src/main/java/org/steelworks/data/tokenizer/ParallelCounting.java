@@ -19,7 +19,7 @@ final class ParallelCounting implements AutoCloseable {
     private static final int BATCH_TEXTS = 4096;
 
     /** Documents of one sampling level that have not been submitted yet. */
-    private static final class Gathered {
+    private static final class PendingBatch {
         private final List<String> texts = new ArrayList<>();
         private long chars;
     }
@@ -27,7 +27,7 @@ final class ParallelCounting implements AutoCloseable {
     private final WordCounts words;
     private final ExecutorService threads;
     private final int maxInFlight;
-    private final Map<Integer, Gathered> pending = new HashMap<>();
+    private final Map<Integer, PendingBatch> pending = new HashMap<>();
     private final List<Future<?>> running = new ArrayList<>();
     private long documents;
 
@@ -40,7 +40,7 @@ final class ParallelCounting implements AutoCloseable {
     /** Adds a document. Blocks if too many batches are in flight. */
     void add(String text) {
         int level = WordCounts.level(documents++);
-        Gathered batch = pending.computeIfAbsent(level, first -> new Gathered());
+        PendingBatch batch = pending.computeIfAbsent(level, first -> new PendingBatch());
         batch.texts.add(text);
         batch.chars += text.length();
         if (batch.chars >= BATCH_CHARS || batch.texts.size() >= BATCH_TEXTS) {

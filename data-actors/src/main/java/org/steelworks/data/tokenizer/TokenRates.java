@@ -57,7 +57,7 @@ public final class TokenRates {
     }
 
     private void add(String text) {
-        Sum sum = sums.computeIfAbsent(Writing.of(text), writing -> new Sum(tokenizers.size()));
+        Sum sum = sums.computeIfAbsent(WritingSystem.of(text), writing -> new Sum(tokenizers.size()));
         if (sum.characters >= MAX_CHARACTERS || Tokenizer.unpairedSurrogate(text) >= 0) {
             return;
         }

@@ -147,7 +147,10 @@ final class EveryOperatorTest {
         } else if (operator instanceof Filter filter) {
             Verdict verdict = filter.evaluate(text);
             assertThat(verdict).as(context).isEqualTo(filter.evaluate(same)).isEqualTo(filter.evaluateUncounted(text));
-            assertThat(verdict.value()).as(context).isEqualTo(filter.measure(text)).isNotNaN();
+            assertThat(verdict.value())
+                    .as(context)
+                    .isEqualTo(filter.measure(text))
+                    .isNotNaN();
             assertThat(verdict.statistic()).as(context).isEqualTo(filter.range().statistic());
             assertThat(verdict.reason().isEmpty()).as(context).isEqualTo(verdict.keep());
             if (verdict.keep()) {

@@ -19,7 +19,8 @@ import org.steelworks.data.document.Document;
 /** No text, however broken, makes an operator throw or take long. */
 @Faults(53)
 final class HostileTextTest {
-    private static final String SPECIAL_CHARS = "&;#<>\u001B[m@.:/()-_ \n\r\t\u0000\u001A\uFFFD\uD800\uDC00wWaZ0Ãâ€œÂ©ÑРвЂ";
+    private static final String SPECIAL_CHARS =
+            "&;#<>\u001B[m@.:/()-_ \n\r\t\u0000\u001A\uFFFD\uD800\uDC00wWaZ0Ãâ€œÂ©ÑРвЂ";
 
     private final OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());
     private final OperatorRecipe text = reader.bundled("steel-text");

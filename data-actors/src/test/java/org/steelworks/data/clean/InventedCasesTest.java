@@ -92,7 +92,9 @@ final class InventedCasesTest {
                         .isEqualTo(testCase.get("out").asText());
             } else {
                 double value = ((Filter) operator).evaluate(text).value();
-                assertThat(value).as("%s", testCase).isEqualTo(testCase.get("out").asDouble());
+                assertThat(value)
+                        .as("%s", testCase)
+                        .isEqualTo(testCase.get("out").asDouble());
             }
         }
     }

@@ -9,9 +9,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.data.clean.dedup.Comparison;
 import org.steelworks.data.clean.dedup.MinHashDeduplicator;
 import org.steelworks.data.clean.dedup.SimHashDeduplicator;
+import org.steelworks.data.clean.dedup.TextNormalizer;
 import org.steelworks.data.clean.recipe.OperatorRecipeException;
 
 /** Short examples of each operator's behaviour, with Data-Juicer's output as the expected value. */
@@ -24,8 +24,8 @@ final class OperatorVectorsTest {
     @ParameterizedTest
     @MethodSource("vectors")
     void shouldRewriteOrMeasureAsDataJuicer(JsonNode testCase) {
-        Operator operator =
-                Cases.operator(testCase.get("op").asText(), testCase.get("parameters").asText());
+        Operator operator = Cases.operator(
+                testCase.get("op").asText(), testCase.get("parameters").asText());
         String text = testCase.get("text").asText();
         if (operator instanceof Mapper mapper) {
             assertThat(mapper.map(text)).isEqualTo(testCase.get("expected").asText());
@@ -48,7 +48,7 @@ final class OperatorVectorsTest {
             })
     void shouldHashAsDataJuicer(String text, boolean lastShingle, String ignored, String hash) {
         SimHashDeduplicator deduplicator = new SimHashDeduplicator(
-                "space", 6, lastShingle, new Comparison(true, ignored), new Likeness.Near(6, 4));
+                "space", 6, lastShingle, new TextNormalizer(true, ignored), new Likeness.Near(6, 4));
         assertThat(Long.toUnsignedString(deduplicator.signature(text)[0])).isEqualTo(hash);
     }
 

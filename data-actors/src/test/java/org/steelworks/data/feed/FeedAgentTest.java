@@ -77,14 +77,16 @@ class FeedAgentTest {
     }
 
     private void start(FeedLimits limits, String... keys) throws IOException {
-        settings = FeedStation.settings(Files.createDirectories(folder.resolve("aeron")), keys);
+        settings = FakeFeedWorker.settings(Files.createDirectories(folder.resolve("aeron")), keys);
         driver = closeLater(MediaDriverOwner.start(settings, "node-1", 1));
         agent = closeLater(FeedAgent.start(
-                sink -> FeedStation.plane(settings, driver.driverFolder(), 1, sink), settings.idleStrategy(), limits));
+                sink -> FakeFeedWorker.plane(settings, driver.driverFolder(), 1, sink),
+                settings.idleStrategy(),
+                limits));
     }
 
-    private FeedStation station(int slot) {
-        return closeLater(new FeedStation(slot, settings, driver.driverFolder()));
+    private FakeFeedWorker station(int slot) {
+        return closeLater(new FakeFeedWorker(slot, settings, driver.driverFolder()));
     }
 
     /** Creates two shards that each hold half of the samples. */
@@ -127,24 +129,24 @@ class FeedAgentTest {
         return new DataRecord(shards.listing().sets(), List.of()).firstLedger(List.of(1.0));
     }
 
-    private void serve(RunShards shards, long generation, FeedStation... members) {
+    private void serve(RunShards shards, long generation, FakeFeedWorker... members) {
         List<Endpoint> endpoints =
-                Arrays.stream(members).map(FeedStation::endpoint).toList();
+                Arrays.stream(members).map(FakeFeedWorker::endpoint).toList();
         FeedOrder order = order(
                 shards,
                 generation,
-                Arrays.stream(members).map(FeedStation::member).toList(),
+                Arrays.stream(members).map(FakeFeedWorker::member).toList(),
                 endpoints);
         assertThat(agent.serve(order, failures::add)).isTrue();
-        for (FeedStation member : members) {
+        for (FakeFeedWorker member : members) {
             member.enter(shards.request().run(), generation, agent.endpoint());
         }
     }
 
     /** Repeats requests, like a worker, until all leaves of steps [first, end) have arrived. */
-    private void fetch(FeedStation station, long generation, int sender, LeafRange leaves, long first, long end) {
+    private void fetch(FakeFeedWorker station, long generation, int sender, LeafRange leaves, long first, long end) {
         long[] nextNs = {System.nanoTime()};
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "leaves " + leaves + " of steps " + first + " to " + end,
                 () -> {
                     if (System.nanoTime() - nextNs[0] >= 0) {
@@ -160,7 +162,7 @@ class FeedAgentTest {
                 station);
     }
 
-    private static boolean has(FeedStation station, long generation, LeafRange leaves, long first, long end) {
+    private static boolean has(FakeFeedWorker station, long generation, LeafRange leaves, long first, long end) {
         for (long step = first; step < end; step++) {
             for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                 if (station.tokens(RUN, generation, step, leaf) == null) {
@@ -180,8 +182,8 @@ class FeedAgentTest {
     void shouldSendTheTokensThatEveryMemberAsksFor(boolean udp) throws IOException {
         start(FeedLimits.STANDARD, "force-udp = " + udp);
         RunShards shards = shards(RUN, PLAN, BLOCK, 40);
-        FeedStation one = station(0);
-        FeedStation other = station(1);
+        FakeFeedWorker one = station(0);
+        FakeFeedWorker other = station(1);
 
         serve(shards, 1, one, other);
         fetch(one, 1, 0, new LeafRange(0, 1), 1, 4);
@@ -205,13 +207,13 @@ class FeedAgentTest {
     void shouldFeedTwoRunsToOneMember() throws IOException {
         start(FeedLimits.STANDARD);
         RunId second = new RunId("run-2");
-        FeedStation worker = station(0);
+        FakeFeedWorker worker = station(0);
         serve(shards(RUN, PLAN, BLOCK, 8), 1, worker);
         serve(shards(second, new FeedPlan(4, 1, 1), 3, 8), 7, worker);
 
         fetch(worker, 1, 0, new LeafRange(0, 4), 1, 2);
         assertThat(worker.request(second, 7, 0, new LeafRange(3, 4), 2, 3)).isTrue();
-        FeedStation.await("the second run", () -> worker.tokens(second, 7, 2, 3) != null, worker);
+        FakeFeedWorker.await("the second run", () -> worker.tokens(second, 7, 2, 3) != null, worker);
         assertThat(worker.tokens(second, 7, 2, 3)).isEqualTo(counting(21, 3));
 
         assertThat(agent.stopServing(second).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
@@ -220,7 +222,7 @@ class FeedAgentTest {
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
         worker.arrivals().clear();
         worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
-        FeedStation.await("the first run alone", () -> !worker.arrivals().isEmpty(), worker);
+        FakeFeedWorker.await("the first run alone", () -> !worker.arrivals().isEmpty(), worker);
         assertThat(worker.arrivals()).allMatch(key -> key.runTag() == RUN.tag());
         assertThat(agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN)).isEqualTo(1);
     }
@@ -229,8 +231,8 @@ class FeedAgentTest {
     void shouldNotServeAnOlderGenerationOrANonMember() throws IOException {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK, 8);
-        FeedStation one = station(0);
-        FeedStation other = station(1);
+        FakeFeedWorker one = station(0);
+        FakeFeedWorker other = station(1);
         serve(shards, 1, one, other);
         fetch(one, 1, 0, new LeafRange(0, 1), 1, 2);
         serve(shards, 2, other);
@@ -242,7 +244,7 @@ class FeedAgentTest {
         assertThat(one.request(RUN, 1, 0, new LeafRange(0, 4), 1, 2)).isTrue();
         assertThat(one.request(RUN, 2, 1, new LeafRange(0, 4), 1, 2)).isTrue();
         assertThat(one.request(RUN, 3, 0, new LeafRange(0, 4), 1, 2)).isTrue();
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "three refusals",
                 () -> agent.dataPlaneCounters().refused(FrameRefusal.STALE) == 1
                         && agent.dataPlaneCounters().refused(FrameRefusal.UNWANTED) == 2,
@@ -258,8 +260,8 @@ class FeedAgentTest {
         int block = 1025;
         start(new FeedLimits(4, 1 << 20, 1, 8, 2));
         RunShards shards = shards(RUN, new FeedPlan(64, 1, 1), block, 256);
-        FeedStation slow = station(0);
-        FeedStation quick = station(1);
+        FakeFeedWorker slow = station(0);
+        FakeFeedWorker quick = station(1);
         serve(shards, 1, slow, quick);
         fetch(slow, 1, 0, new LeafRange(0, 1), 1, 2);
 
@@ -277,7 +279,7 @@ class FeedAgentTest {
         long logged = counters.get(Counter.LOGGED);
         assertThat(counters.get(Counter.READ) - logged).as("leaves in buffers").isLessThanOrEqualTo(4);
 
-        FeedStation.await("step 2", () -> has(slow, 1, new LeafRange(0, 64), 2, 3), slow);
+        FakeFeedWorker.await("step 2", () -> has(slow, 1, new LeafRange(0, 64), 2, 3), slow);
         fetch(slow, 1, 0, new LeafRange(0, 64), 3, 4);
         assertThat(slow.tokens(RUN, 1, 2, 63)).isEqualTo(counting(127 * block, block));
         assertThat(slow.tokens(RUN, 1, 3, 63)).isEqualTo(counting(191 * block, block));
@@ -287,7 +289,7 @@ class FeedAgentTest {
     @Test
     void shouldRefuseRequestsForWhatDoesNotExist() throws IOException {
         start(FeedLimits.STANDARD);
-        FeedStation worker = station(0);
+        FakeFeedWorker worker = station(0);
         serve(shards(RUN, PLAN, BLOCK, 8), 1, worker);
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
 
@@ -306,14 +308,14 @@ class FeedAgentTest {
     void shouldReportAChangedShardAndSendNothingMore() throws IOException {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK, 16);
-        FeedStation worker = station(0);
+        FakeFeedWorker worker = station(0);
         serve(shards, 1, worker);
         fetch(worker, 1, 0, new LeafRange(0, 4), 1, 2);
 
         Path second = folder.resolve("run-1/b.bin");
         ShardFiles.counting(second, TokenType.INT32, 7, 41);
         long[] nextNs = {System.nanoTime()};
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "the report",
                 () -> {
                     if (System.nanoTime() - nextNs[0] >= 0) {
@@ -327,10 +329,10 @@ class FeedAgentTest {
 
         worker.arrivals().clear();
         worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "a refused request", () -> agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN) > 0, worker);
         serve(shards, 2, worker);
-        FeedStation.await("the same report", () -> failures.size() == 2, worker);
+        FakeFeedWorker.await("the same report", () -> failures.size() == 2, worker);
         assertThat(worker.arrivals()).isEmpty();
         assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
     }
@@ -338,7 +340,7 @@ class FeedAgentTest {
     @Test
     void shouldNotReadShardsOnceStoppingIsDone() throws IOException {
         start(FeedLimits.STANDARD);
-        FeedStation worker = station(0);
+        FakeFeedWorker worker = station(0);
         for (int round = 1; round <= 20; round++) {
             RunShards shards = shards(RUN, PLAN, BLOCK, 8);
             serve(shards, round, worker);
@@ -358,10 +360,10 @@ class FeedAgentTest {
     void shouldReportAMemberThatCannotBeReached() throws IOException {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK, 8);
-        FeedStation worker = station(0);
+        FakeFeedWorker worker = station(0);
         FeedOrder order = order(shards, 1, List.of(worker.member()), List.of(new Endpoint("machine-2", 9, "")));
         assertThat(agent.serve(order, failures::add)).isTrue();
-        FeedStation.await("the report", () -> !failures.isEmpty(), worker);
+        FakeFeedWorker.await("the report", () -> !failures.isEmpty(), worker);
         assertThat(failures).singleElement().asString().contains("machine-2").contains("has no udp address");
     }
 
@@ -369,7 +371,7 @@ class FeedAgentTest {
     void shouldReportDriverLossToCurrentAndFutureRuns() throws IOException {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK, 8);
-        FeedStation worker = station(0);
+        FakeFeedWorker worker = station(0);
         serve(shards, 1, worker);
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
         worker.close();

@@ -4,44 +4,45 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.aeron.PeerId;
-import org.steelworks.data.feed.FeedMember.Ask;
-import org.steelworks.data.feed.FeedMember.Taken;
+import org.steelworks.data.feed.FeedMember.EnqueueResult;
+import org.steelworks.data.feed.FeedMember.LeafRequest;
 
 class FeedMemberTest {
     private final FeedMember member = new FeedMember(new PeerId("a/w0#1"), 3);
 
     @Test
     void shouldServeTheNearestStepFirst() {
-        member.request(new Ask(3, 0));
-        member.request(new Ask(2, 5));
-        member.request(new Ask(2, 4));
-        assertThat(member.next()).isEqualTo(new Ask(2, 4));
-        member.begin(new Ask(2, 4));
-        assertThat(member.next()).isEqualTo(new Ask(2, 5));
-        member.requeue(new Ask(2, 4));
-        assertThat(member.next()).isEqualTo(new Ask(2, 4));
+        member.request(new LeafRequest(3, 0));
+        member.request(new LeafRequest(2, 5));
+        member.request(new LeafRequest(2, 4));
+        assertThat(member.next()).isEqualTo(new LeafRequest(2, 4));
+        member.begin(new LeafRequest(2, 4));
+        assertThat(member.next()).isEqualTo(new LeafRequest(2, 5));
+        member.requeue(new LeafRequest(2, 4));
+        assertThat(member.next()).isEqualTo(new LeafRequest(2, 4));
     }
 
     @Test
     void shouldIgnoreRepeatedRequestsUntilTheLeafIsSent() {
-        assertThat(member.request(new Ask(1, 0))).isEqualTo(Taken.WAITS);
-        assertThat(member.request(new Ask(1, 0))).isEqualTo(Taken.REPEATED);
-        member.begin(new Ask(1, 0));
-        assertThat(member.request(new Ask(1, 0))).isEqualTo(Taken.REPEATED);
+        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.WAITS);
+        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.REPEATED);
+        member.begin(new LeafRequest(1, 0));
+        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.REPEATED);
         assertThat(member.waiting()).isZero();
-        member.end(new Ask(1, 0));
-        assertThat(member.request(new Ask(1, 0))).isEqualTo(Taken.WAITS);
+        member.end(new LeafRequest(1, 0));
+        assertThat(member.request(new LeafRequest(1, 0))).isEqualTo(EnqueueResult.WAITS);
     }
 
     @Test
     void shouldKeepTheEarliestStepsWhenFull() {
         for (int step = 9; step >= 6; step--) {
-            assertThat(member.request(new Ask(step, 0))).isEqualTo(step == 6 ? Taken.CROWDED : Taken.WAITS);
+            assertThat(member.request(new LeafRequest(step, 0)))
+                    .isEqualTo(step == 6 ? EnqueueResult.CROWDED : EnqueueResult.WAITS);
         }
-        assertThat(member.request(new Ask(20, 0))).isEqualTo(Taken.CROWDED);
+        assertThat(member.request(new LeafRequest(20, 0))).isEqualTo(EnqueueResult.CROWDED);
         assertThat(member.waiting()).isEqualTo(3);
         for (int step = 6; step <= 8; step++) {
-            assertThat(member.next()).isEqualTo(new Ask(step, 0));
+            assertThat(member.next()).isEqualTo(new LeafRequest(step, 0));
             member.begin(member.next());
         }
         assertThat(member.next()).isNull();

@@ -49,7 +49,7 @@ class FeedMoveTest {
     private ActorTestKit kit;
     private AeronSettings settings;
     private MediaDriverOwner workersDriver;
-    private FeedStation worker;
+    private FakeFeedWorker worker;
     private List<List<ListedShard>> listed;
 
     /** A machine that feeds: its driver, its agent, and the supervisor of the run. */
@@ -62,7 +62,7 @@ class FeedMoveTest {
         Machine(String name) throws IOException {
             driver = MediaDriverOwner.start(settings, name, 1);
             agent = FeedAgent.start(
-                    sink -> FeedStation.plane(name, settings, driver.driverFolder(), 1, sink),
+                    sink -> FakeFeedWorker.plane(name, settings, driver.driverFolder(), 1, sink),
                     settings.idleStrategy(),
                     FeedLimits.STANDARD);
             supervisor = kit.spawn(ShardSupervisor.create(agent, ShardCopies.NONE, name));
@@ -90,9 +90,9 @@ class FeedMoveTest {
     @BeforeEach
     void start() throws IOException {
         kit = ActorTestKit.create();
-        settings = FeedStation.settings(Files.createDirectories(folder.resolve("aeron")));
+        settings = FakeFeedWorker.settings(Files.createDirectories(folder.resolve("aeron")));
         workersDriver = MediaDriverOwner.start(settings, "workers", 1);
-        worker = new FeedStation("workers", 0, settings, workersDriver.driverFolder());
+        worker = new FakeFeedWorker("workers", 0, settings, workersDriver.driverFolder());
         for (String data : List.of("shared", "copy", "other")) {
             ShardFiles.counting(folder.resolve(data).resolve("a.bin"), TokenType.UINT16, 0, 20 * BLOCK);
             int first = data.equals("other") ? 900 : 500;
@@ -144,7 +144,7 @@ class FeedMoveTest {
     }
 
     private void fetch(long generation, long step) {
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "step " + step,
                 () -> {
                     worker.request(RUN, generation, 0, new LeafRange(0, PLAN.leaves()), step, step + 1);

@@ -55,7 +55,7 @@ class RunFeederActorTest {
     private ActorTestKit kit;
     private AeronSettings settings;
     private MediaDriverOwner workersDriver;
-    private FeedStation worker;
+    private FakeFeedWorker worker;
     private TestProbe<RunFeeder.Report> reports;
     private final List<Node> nodes = new ArrayList<>();
 
@@ -70,7 +70,7 @@ class RunFeederActorTest {
             this.name = name;
             driver = MediaDriverOwner.start(settings, name, 1);
             agent = FeedAgent.start(
-                    sink -> FeedStation.plane(name, settings, driver.driverFolder(), 1, sink),
+                    sink -> FakeFeedWorker.plane(name, settings, driver.driverFolder(), 1, sink),
                     settings.idleStrategy(),
                     FeedLimits.STANDARD);
             ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), copy())));
@@ -135,9 +135,9 @@ class RunFeederActorTest {
     @BeforeEach
     void start() throws IOException {
         kit = ActorTestKit.create();
-        settings = FeedStation.settings(Files.createDirectories(folder.resolve("aeron")));
+        settings = FakeFeedWorker.settings(Files.createDirectories(folder.resolve("aeron")));
         workersDriver = MediaDriverOwner.start(settings, "workers", 1);
-        worker = new FeedStation("workers", 0, settings, workersDriver.driverFolder());
+        worker = new FakeFeedWorker("workers", 0, settings, workersDriver.driverFolder());
         reports = kit.createTestProbe(RunFeeder.Report.class);
     }
 
@@ -196,7 +196,11 @@ class RunFeederActorTest {
         Node later = new Node("data-1", true);
         AtomicLong clock = new AtomicLong();
         kit.spawn(RunFeeder.create(
-                request(), 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, true), reports.ref(), clock::get));
+                request(),
+                1,
+                new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, true),
+                reports.ref(),
+                clock::get));
         String reason = next(RunFeeder.Waits.class).reason().english();
         while (!reason.contains("has read its shards")) {
             reason = next(RunFeeder.Waits.class).reason().english();
@@ -213,7 +217,8 @@ class RunFeederActorTest {
     }
 
     private ActorRef<RunFeeder.Command> feeder(Node coordinatorNode, ShardRequest request) {
-        return kit.spawn(RunFeeder.create(request, 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref()));
+        return kit.spawn(RunFeeder.create(
+                request, 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref()));
     }
 
     private <T extends RunFeeder.Report> T next(Class<T> type) {
@@ -237,7 +242,7 @@ class RunFeederActorTest {
 
     /** Fetches a step, and identifies its blocks by their first tokens. */
     private List<Integer> step(long generation, long step) {
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "step " + step + " of generation " + generation,
                 () -> {
                     worker.request(RUN, generation, 0, new LeafRange(0, PLAN.leaves()), step, step + 1);
@@ -337,7 +342,7 @@ class RunFeederActorTest {
         Node broken = nodeOf(second);
         Files.delete(broken.copy().resolve("data/a.bin"));
         worker.request(RUN, 2, 0, new LeafRange(0, PLAN.leaves()), 4, 5);
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "the failure",
                 () -> {
                     worker.request(RUN, 2, 0, new LeafRange(0, PLAN.leaves()), 4, 5);
@@ -457,10 +462,15 @@ class RunFeederActorTest {
         TestProbe<ShardSupervisor.Command> supervisor = kit.createTestProbe(ShardSupervisor.Command.class);
         kit.system().receptionist().tell(Receptionist.register(FeedHost.KEY, host.ref()));
         kit.spawn(RunFeeder.create(
-                request(), 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref(), nowNs::get));
+                request(),
+                1,
+                new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false),
+                reports.ref(),
+                nowNs::get));
         FeedHost.Feed feedRequest = host.expectMessageClass(FeedHost.Feed.class, TIMEOUT);
         Endpoint paused = new Endpoint("data-0", 3, "127.0.0.1:9");
-        feedRequest.replyTo()
+        feedRequest
+                .replyTo()
                 .tell(new ShardSupervisor.Opened(
                         RUN, "data-0", listing(withShards), paused, supervisor.ref(), List.of()));
         assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(paused);
@@ -489,11 +499,17 @@ class RunFeederActorTest {
         TestProbe<ShardSupervisor.Command> supervisor = kit.createTestProbe(ShardSupervisor.Command.class);
         kit.system().receptionist().tell(Receptionist.register(FeedHost.KEY, host.ref()));
         ActorRef<RunFeeder.Command> feeder = kit.spawn(RunFeeder.create(
-                request(), 1, new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref(), () -> 0));
+                request(),
+                1,
+                new RunFeeder.OwnNode(coordinatorNode.host, coordinatorNode.name, false),
+                reports.ref(),
+                () -> 0));
         FeedHost.Feed feedRequest = host.expectMessageClass(FeedHost.Feed.class, TIMEOUT);
         Endpoint feeds = new Endpoint("data-0", 3, "127.0.0.1:9");
-        feedRequest.replyTo()
-                .tell(new ShardSupervisor.Opened(RUN, "data-0", listing(unregistered), feeds, supervisor.ref(), List.of()));
+        feedRequest
+                .replyTo()
+                .tell(new ShardSupervisor.Opened(
+                        RUN, "data-0", listing(unregistered), feeds, supervisor.ref(), List.of()));
         assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(feeds);
         addDataNode("data-1");
         ShardRequest.Added more =

@@ -48,18 +48,18 @@ class ShardSupervisorActorTest {
     private AeronSettings settings;
     private MediaDriverOwner driver;
     private FeedAgent agent;
-    private FeedStation worker;
+    private FakeFeedWorker worker;
     private ActorRef<ShardSupervisor.Command> supervisor;
 
     @BeforeEach
     void start() throws IOException {
-        settings = FeedStation.settings(Files.createDirectories(folder.resolve("aeron")));
+        settings = FakeFeedWorker.settings(Files.createDirectories(folder.resolve("aeron")));
         driver = MediaDriverOwner.start(settings, "node-1", 1);
         agent = FeedAgent.start(
-                sink -> FeedStation.plane(settings, driver.driverFolder(), 1, sink),
+                sink -> FakeFeedWorker.plane(settings, driver.driverFolder(), 1, sink),
                 settings.idleStrategy(),
                 FeedLimits.STANDARD);
-        worker = new FeedStation(0, settings, driver.driverFolder());
+        worker = new FakeFeedWorker(0, settings, driver.driverFolder());
         supervisor = spawn();
         ShardFiles.counting(folder.resolve("data/a.bin"), TokenType.UINT16, 100, 24);
     }
@@ -113,7 +113,7 @@ class ShardSupervisorActorTest {
 
     private void fetch(long generation, long step, int leaf) {
         worker.enter(RUN, generation, agent.endpoint());
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "leaf " + leaf + " of step " + step,
                 () -> {
                     worker.request(RUN, generation, 0, new LeafRange(leaf, leaf + 1), step, step + 1);
@@ -218,7 +218,7 @@ class ShardSupervisorActorTest {
         supervisor.tell(serve(1, ledger));
         fetch(1, 1, 0);
         kit.stop(supervisor, TIMEOUT);
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "a refused request",
                 () -> {
                     worker.request(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
@@ -278,7 +278,7 @@ class ShardSupervisorActorTest {
         supervisor.tell(serve(1, ledger));
         fetch(1, 1, 0);
         Files.delete(folder.resolve("data/a.bin"));
-        FeedStation.await(
+        FakeFeedWorker.await(
                 "the failure",
                 () -> {
                     worker.request(RUN, 1, 0, new LeafRange(0, 1), 2, 3);

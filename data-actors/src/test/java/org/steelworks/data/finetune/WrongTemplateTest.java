@@ -15,8 +15,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 import org.steelworks.text.chat.template.JinjaTemplate;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
@@ -36,7 +36,7 @@ class WrongTemplateTest implements Fuzzed {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws IOException {
+    public List<MalformedInputs> readers(Path folder) throws IOException {
         JsonNode cases = JSON.readTree(getClass().getResource("/chat/cases.json"));
         Map<String, Object> values = JSON.convertValue(cases.path("values"), new TypeReference<>() {});
         values.putAll(JSON.convertValue(cases.path("given"), new TypeReference<Map<String, Object>>() {}));
@@ -45,7 +45,7 @@ class WrongTemplateTest implements Fuzzed {
                 .distinct()
                 .map(text -> text.getBytes(UTF_8))
                 .toList();
-        return List.of(new WrongInputs(samples, null, MAX_MEMORY, input -> {
+        return List.of(new MalformedInputs(samples, null, MAX_MEMORY, input -> {
             try {
                 JinjaTemplate.of(new String(input, UTF_8)).render(values, NOW);
             } catch (UnknownConstruct | RefusedConversation refusal) {

@@ -140,7 +140,9 @@ class MixtureOrderTest {
             Collections.shuffle(positions, random);
             SampleOrder randomAccess = kind.apply(ledger);
             for (int position : positions) {
-                assertThat(randomAccess.blockOf(position)).as("sample %d", position).isEqualTo(forward.get(position));
+                assertThat(randomAccess.blockOf(position))
+                        .as("sample %d", position)
+                        .isEqualTo(forward.get(position));
             }
         }
         assertThatThrownBy(() -> SampleOrder.sequential(ledger).blockOf(-1))

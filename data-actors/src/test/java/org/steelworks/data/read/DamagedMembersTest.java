@@ -158,7 +158,8 @@ class DamagedMembersTest {
     void shouldReadACrawledPageWithoutContentLength() throws IOException {
         String response = "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nConnection: close\r\n\r\n<p>Coal";
 
-        assertThat(validTexts(read("a.warc.gz", List.of(compress("gz", record("response", "application/http", response))))))
+        assertThat(validTexts(
+                        read("a.warc.gz", List.of(compress("gz", record("response", "application/http", response))))))
                 .containsExactly("Coal");
     }
 

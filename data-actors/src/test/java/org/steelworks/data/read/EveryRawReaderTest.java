@@ -32,7 +32,7 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
 import org.steelworks.data.read.record.RawRecord;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 
@@ -85,7 +85,9 @@ final class EveryRawReaderTest {
 
     private static void check(RawRecord read, String context) {
         if (read instanceof RawRecord.Text text) {
-            assertThat(new String(text.text().getBytes(UTF_8), UTF_8)).as(context).isEqualTo(text.text());
+            assertThat(new String(text.text().getBytes(UTF_8), UTF_8))
+                    .as(context)
+                    .isEqualTo(text.text());
         } else if (read instanceof RawRecord.Skipped skipped) {
             assertThat(skipped.reason()).as(context).isNotEmpty();
         } else if (read instanceof RawRecord.Malformed malformed) {
@@ -176,7 +178,9 @@ final class EveryRawReaderTest {
                             for (ReadingRules rules : ReadingRules.values()) {
                                 context.set(name + " as " + container + ", " + rules + ", round " + round);
                                 for (RawLine line : read(file, container, rules, 0, Long.MAX_VALUE)) {
-                                    assertThat(line.bytes().length).as(context.get()).isLessThanOrEqualTo(MAX_RECORD_BYTES);
+                                    assertThat(line.bytes().length)
+                                            .as(context.get())
+                                            .isLessThanOrEqualTo(MAX_RECORD_BYTES);
                                     check(
                                             RawFormat.JSONL
                                                     .parser(rules, TextField.TEXT)
@@ -205,7 +209,7 @@ final class EveryRawReaderTest {
                         file.getFileName().toString(),
                         container,
                         List.of("text"),
-                        new Reading(from, to, MAX_RECORD_BYTES, rules))
+                        new ReadOptions(from, to, MAX_RECORD_BYTES, rules))
                 .records());
     }
 

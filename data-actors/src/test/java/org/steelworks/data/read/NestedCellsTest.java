@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.data.read.record.RawLine;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 
@@ -22,7 +22,7 @@ class NestedCellsTest {
     void shouldReadListsAndStructuresAsTheyWereWritten() throws IOException, URISyntaxException {
         Path file = Path.of(getClass().getResource("/raw/nested.parquet").toURI());
         List<Object> rows = new ArrayList<>();
-        Reading whole = Reading.whole(1 << 20, ReadingRules.CORRECTED);
+        ReadOptions whole = ReadOptions.whole(1 << 20, ReadingRules.CORRECTED);
         try (RecordSource records = OpenRecords.open(file, "nested.parquet", Container.TABLE, List.of(), whole)
                 .records()) {
             for (RawLine line = records.next(); line != null; line = records.next()) {

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.read.record.RawLine;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 
@@ -41,7 +41,11 @@ final class RecordSources {
 
     static List<RawLine> all(Path file, Container container, ReadingRules rules, String... columns) throws IOException {
         return all(OpenRecords.open(
-                        file, file.getFileName().toString(), container, List.of(columns), Reading.whole(1 << 20, rules))
+                        file,
+                        file.getFileName().toString(),
+                        container,
+                        List.of(columns),
+                        ReadOptions.whole(1 << 20, rules))
                 .records());
     }
 

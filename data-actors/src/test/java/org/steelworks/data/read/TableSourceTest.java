@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawRecord;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 
@@ -155,7 +155,8 @@ class TableSourceTest {
         for (long length : new long[] {1, 7, 100, 900, 1500, bytes, bytes + 1}) {
             List<String> found = new ArrayList<>();
             for (long start = 0; start < bytes; start += length) {
-                Reading part = new Reading(start, Math.min(bytes, start + length), 1 << 20, ReadingRules.CORRECTED);
+                ReadOptions part =
+                        new ReadOptions(start, Math.min(bytes, start + length), 1 << 20, ReadingRules.CORRECTED);
                 found.addAll(texts(all(OpenRecords.open(file, "a.parquet", Container.TABLE, List.of(COLUMNS), part)
                         .records())));
             }
@@ -174,7 +175,7 @@ class TableSourceTest {
             assertThat(record.number()).isZero();
             assertThat(record.last()).isTrue();
         });
-        Reading second = new Reading(500, 1000, 1 << 20, ReadingRules.CORRECTED);
+        ReadOptions second = new ReadOptions(500, 1000, 1 << 20, ReadingRules.CORRECTED);
         assertThat(all(OpenRecords.open(cut, "cut.parquet", Container.TABLE, List.of("text"), second)
                         .records()))
                 .isEmpty();
@@ -218,7 +219,7 @@ class TableSourceTest {
 
     @Test
     void shouldSkipOversizedRow() throws IOException {
-        Reading reading = Reading.whole(4, ReadingRules.CORRECTED);
+        ReadOptions reading = ReadOptions.whole(4, ReadingRules.CORRECTED);
         List<RawLine> read =
                 all(OpenRecords.open(resource(PLAIN), PLAIN, Container.TABLE, List.of("text", "n"), reading)
                         .records());

@@ -27,12 +27,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.Fuzzer;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.text.encoding.Encoding;
@@ -101,8 +101,8 @@ class WrongRawFileTest implements Fuzzed {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws Exception {
-        List<WrongInputs> all = new ArrayList<>();
+    public List<MalformedInputs> readers(Path folder) throws Exception {
+        List<MalformedInputs> all = new ArrayList<>();
         for (String name : names().toList()) {
             if (name.matches(System.getProperty(Fuzzer.ONLY))) {
                 all.add(inputs(folder, name));
@@ -111,8 +111,8 @@ class WrongRawFileTest implements Fuzzed {
         return all;
     }
 
-    private static WrongInputs inputs(Path folder, String name) throws IOException {
-        return new WrongInputs(
+    private static MalformedInputs inputs(Path folder, String name) throws IOException {
+        return new MalformedInputs(
                 samples(name),
                 null,
                 MAX_ALLOCATED_BYTES,
@@ -130,8 +130,8 @@ class WrongRawFileTest implements Fuzzed {
             List<String> columns =
                     container == Container.TABLE ? FormatDetection.columns(file).orElse(List.of("text")) : List.of();
             RawParser parser = (format == RawFormat.AUTO ? RawFormat.RECORDS : format).parser(rules, TextField.TEXT);
-            for (RawLine line :
-                    RecordSources.all(OpenRecords.open(file, name, container, columns, Reading.whole(MAX_RECORD_BYTES, rules))
+            for (RawLine line : RecordSources.all(
+                    OpenRecords.open(file, name, container, columns, ReadOptions.whole(MAX_RECORD_BYTES, rules))
                             .records())) {
                 parser.parse(line);
             }

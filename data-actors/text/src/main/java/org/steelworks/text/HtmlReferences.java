@@ -46,7 +46,9 @@ final class HtmlReferences {
             first++;
         }
         int at = first;
-        while (at < text.length() && at <= first + MAX_NAME_LENGTH && PythonCharacters.isAsciiLetterOrDigit(text.charAt(at))) {
+        while (at < text.length()
+                && at <= first + MAX_NAME_LENGTH
+                && PythonCharacters.isAsciiLetterOrDigit(text.charAt(at))) {
             at++;
         }
         boolean ended = at < text.length() && text.charAt(at) == ';';

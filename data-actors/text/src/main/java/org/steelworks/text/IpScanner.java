@@ -32,7 +32,9 @@ public record IpScanner(String replacement, boolean careful) {
         CharBuilder out = null;
         int copied = 0;
         for (int separator = nextSeparator(chars, 1); separator >= 0; separator = nextSeparator(chars, separator + 1)) {
-            for (int start = groupStart(text, separator, copied); start < separator; start = text.offsetByCodePoints(start, 1)) {
+            for (int start = groupStart(text, separator, copied);
+                    start < separator;
+                    start = text.offsetByCodePoints(start, 1)) {
                 matcher = matcher == null ? ADDRESS.matcher(text) : matcher;
                 if (matcher.region(start, text.length()).lookingAt()
                         && (!careful || isAddress(text, start, matcher.end()))) {
@@ -56,7 +58,8 @@ public record IpScanner(String replacement, boolean careful) {
         char separator = text.substring(start, end).indexOf(':') >= 0 ? ':' : '.';
         boolean atWordBoundary = (start == 0 || !isAsciiLetterOrDigit(text.charAt(start - 1)))
                 && (end == text.length() || !isAsciiLetterOrDigit(text.charAt(end)));
-        boolean continues = extendsAddress(text, separator, start - 1, start - 2) || extendsAddress(text, separator, end, end + 1);
+        boolean continues =
+                extendsAddress(text, separator, start - 1, start - 2) || extendsAddress(text, separator, end, end + 1);
         return atWordBoundary && !continues && (separator == ':' || hasLongNumber(text, start, end));
     }
 

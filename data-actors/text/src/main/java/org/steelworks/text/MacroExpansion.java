@@ -37,7 +37,8 @@ public final class MacroExpansion {
         collect(text, DEFINITION, macros);
         String expanded = text;
         long work = Math.max(MIN_WORK_LIMIT, (long) MAX_PASSES * text.length());
-        int maxLength = (int) Math.min(Integer.MAX_VALUE >> 1, Math.max(MIN_LENGTH_LIMIT, (long) MAX_GROWTH * text.length()));
+        int maxLength =
+                (int) Math.min(Integer.MAX_VALUE >> 1, Math.max(MIN_LENGTH_LIMIT, (long) MAX_GROWTH * text.length()));
         for (Map.Entry<String, String> macro : macros.entrySet()) {
             work -= expanded.length();
             if (work < 0) {

@@ -120,7 +120,8 @@ public final class MarkupStrip {
         if (HtmlNames.BLOCKS.contains(tag.name())) {
             pendingSeparator = '\n';
             pendingBullet = tag.name().equals("li") ? !tag.closes() : pendingBullet;
-        } else if (pendingSeparator == 0 && (tag.name().equals("td") || tag.name().equals("th"))) {
+        } else if (pendingSeparator == 0
+                && (tag.name().equals("td") || tag.name().equals("th"))) {
             pendingSeparator = ' ';
         }
     }

@@ -121,7 +121,9 @@ final class MojibakeRule {
             return false;
         }
         int third = MojibakeClasses.of(text.charAt(i + 2));
-        return ((classes & (ACCENTED | BOX | CURRENCY | END)) != 0 && (nextClasses & START) != 0 && (third & NUMERIC) != 0)
+        return ((classes & (ACCENTED | BOX | CURRENCY | END)) != 0
+                        && (nextClasses & START) != 0
+                        && (third & NUMERIC) != 0)
                 || ((classes & (ACCENTED | CURRENCY | NUMERIC | BOX | LAW)) != 0
                         && (nextClasses & END) != 0
                         && (third & START) != 0)

@@ -85,6 +85,7 @@ public final class SentenceEnds {
             start--;
         }
         int letters = mark - start;
-        return letters == 1 || (letters > 1 && letters <= MAX_ABBREVIATION_LENGTH && Unicode13.UPPERCASE.contains(line[start]));
+        return letters == 1
+                || (letters > 1 && letters <= MAX_ABBREVIATION_LENGTH && Unicode13.UPPERCASE.contains(line[start]));
     }
 }

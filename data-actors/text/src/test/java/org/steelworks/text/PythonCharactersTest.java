@@ -46,7 +46,8 @@ final class PythonCharactersTest {
     void shouldMatchTheirUnicodeDefinitions() {
         assertMatches(PythonCharacters.AFTER_UNICODE_14, c -> age(c).compareTo(UNICODE_14) > 0);
         assertMatches(PythonCharacters.LOWERED, c -> UCharacter.toLowerCase(c) != c || UCharacter.isUUppercase(c));
-        assertMatches(PythonCharacters.ALPHANUMERIC, c -> isOf(c, LETTER | NUMBER) && age(c).compareTo(UNICODE_14) <= 0);
+        assertMatches(
+                PythonCharacters.ALPHANUMERIC, c -> isOf(c, LETTER | NUMBER) && age(c).compareTo(UNICODE_14) <= 0);
         assertMatches(PythonCharacters.ALPHABETIC, c -> isOf(c, LETTER) && age(c).compareTo(UNICODE_14) <= 0);
         assertMatches(PythonCharacters.PUNCTUATION, c -> isOf(c, PUNCTUATION));
     }

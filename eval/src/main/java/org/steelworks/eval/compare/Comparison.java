@@ -62,7 +62,7 @@ public record Comparison(
      *
      * @param task a task or a group, or empty for all
      */
-    public List<Pair> pairs(String task, Shown filter) {
+    public List<Pair> pairs(String task, OutcomeFilter filter) {
         List<String> taskNames = members.getOrDefault(task, List.of(task));
         return pairs.stream()
                 .filter(pair -> filter.matches(pair.outcome()) && (task.isEmpty() || taskNames.contains(pair.task())))
@@ -83,7 +83,7 @@ public record Comparison(
         return questions;
     }
 
-    private static JsonNode line(Path file, Pair.Place range) throws IOException {
+    private static JsonNode line(Path file, Pair.LineRange range) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw new NoSuchFileException(file + ": was removed, so its answers are gone; evaluate again");
         }

@@ -70,7 +70,7 @@ final class Pairing {
                 secondFiles,
                 first.path("model_name").asText(),
                 second.path("model_name").asText(),
-                AskedRule.ofEvaluations(first, second),
+                SettingsDiffRule.ofEvaluations(first, second),
                 rows,
                 remarks,
                 pairs,
@@ -85,7 +85,8 @@ final class Pairing {
 
     private static String abbreviate(Set<String> names) {
         List<String> listed = names.stream().limit(MAX_LISTED_NAMES).toList();
-        return String.join(", ", listed) + (names.size() > MAX_LISTED_NAMES ? " and " + (names.size() - MAX_LISTED_NAMES) + " more" : "");
+        return String.join(", ", listed)
+                + (names.size() > MAX_LISTED_NAMES ? " and " + (names.size() - MAX_LISTED_NAMES) + " more" : "");
     }
 
     private static Set<String> without(Set<String> all, Set<String> others) {
@@ -94,7 +95,8 @@ final class Pairing {
         return remaining;
     }
 
-    private static void remarkOnUnmatched(List<Reason> remarks, Set<String> tasks, Set<String> otherTasks, ReasonCode code) {
+    private static void remarkOnUnmatched(
+            List<Reason> remarks, Set<String> tasks, Set<String> otherTasks, ReasonCode code) {
         Set<String> unmatched = without(tasks, otherTasks);
         if (!unmatched.isEmpty()) {
             remarks.add(code.of(abbreviate(unmatched)));
@@ -138,7 +140,7 @@ final class Pairing {
                 }
             }
         }
-        return row(task, tally, differentPrompts, AskedRule.ofTask(first, second, task), remarks);
+        return row(task, tally, differentPrompts, SettingsDiffRule.ofTask(first, second, task), remarks);
     }
 
     private static boolean checkExists(Path samples, List<Reason> remarks) {
@@ -160,11 +162,14 @@ final class Pairing {
     private ComparedTask group(String name, List<ComparedTask> members) {
         Tally tally = Tally.NONE;
         long differentPrompts = 0;
-        Set<Difference> differences = new LinkedHashSet<>(AskedRule.ofTask(first, second, name));
+        Set<Difference> differences = new LinkedHashSet<>(SettingsDiffRule.ofTask(first, second, name));
         Set<String> firstMembers = members(first, name);
         Set<String> secondMembers = members(second, name);
         if (!firstMembers.equals(secondMembers)) {
-            differences.add(new Difference("subjects", abbreviate(without(firstMembers, secondMembers)), abbreviate(without(secondMembers, firstMembers))));
+            differences.add(new Difference(
+                    "subjects",
+                    abbreviate(without(firstMembers, secondMembers)),
+                    abbreviate(without(secondMembers, firstMembers))));
         }
         for (ComparedTask member : members) {
             tally = tally.plus(member.tally());

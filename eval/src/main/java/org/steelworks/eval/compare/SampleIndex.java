@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.steelworks.core.digest.JsonPlace;
+import org.steelworks.core.digest.JsonErrorPosition;
 import org.steelworks.eval.source.InvalidTaskData;
 
 /**
@@ -30,7 +30,7 @@ final class SampleIndex {
      * @param judged whether the line has an {@code acc} value
      * @param prompt the hash of the prompt, or empty if the line has none
      */
-    record Sample(Pair.Place place, boolean judged, boolean correct, String prompt) {}
+    record Sample(Pair.LineRange place, boolean judged, boolean correct, String prompt) {}
 
     private final Map<String, Sample> samples = new LinkedHashMap<>();
     private final Map<String, Integer> occurrences = new HashMap<>();
@@ -64,7 +64,7 @@ final class SampleIndex {
 
     private static InvalidTaskData damaged(Path file, JsonProcessingException e) {
         return new InvalidTaskData(
-                file + JsonPlace.of(e) + ": is damaged (" + e.getOriginalMessage()
+                file + JsonErrorPosition.of(e) + ": is damaged (" + e.getOriginalMessage()
                         + "); evaluate again, or use an earlier results file",
                 e);
     }
@@ -108,7 +108,8 @@ final class SampleIndex {
         int length = (int) (parser.currentLocation().getByteOffset() - offset);
         // some benchmarks contain a question twice
         int occurrence = occurrences.merge(question, 1, Integer::sum);
-        samples.put(question + "#" + occurrence, new Sample(new Pair.Place(offset, length), judged, correct, prompt));
+        samples.put(
+                question + "#" + occurrence, new Sample(new Pair.LineRange(offset, length), judged, correct, prompt));
     }
 
     /** The samples by question, in file order. */

@@ -14,7 +14,7 @@ import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ChatTemplate;
-import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RefusedConversation;
@@ -73,9 +73,9 @@ public final class ChatPrompt {
         return new ChatPrompt(tokenizer, text.orElse(TemplateRule.QWEN), clock);
     }
 
-    private static OwnTemplate read(ChatTemplateText text) throws InvalidTokenizer {
+    private static ModelTemplate read(ChatTemplateText text) throws InvalidTokenizer {
         try {
-            return OwnTemplate.of(text.text(), text.tokens());
+            return ModelTemplate.of(text.text(), text.tokens());
         } catch (UnknownConstruct e) {
             throw new InvalidTokenizer(text.where() + ": this chat template cannot be run because " + e.getMessage()
                     + ", which is not supported; write the whole prompt in the model's own format and give"

@@ -28,8 +28,8 @@ public record ContinuationScores(LanguageModel model) {
             for (int position = 0; position < continuation.length; position++) {
                 int[] ids = Arrays.copyOf(prompt, prompt.length + position);
                 System.arraycopy(continuation, 0, ids, prompt.length, position);
-                float[] logits =
-                        logitsByPrefix.computeIfAbsent(IntBuffer.wrap(ids), key -> model.nextTokenLogits(ids, cancelled));
+                float[] logits = logitsByPrefix.computeIfAbsent(
+                        IntBuffer.wrap(ids), key -> model.nextTokenLogits(ids, cancelled));
                 score = score.append(logits, continuation[position]);
             }
             scores.add(score);

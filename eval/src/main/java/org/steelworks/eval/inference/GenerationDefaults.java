@@ -27,15 +27,15 @@ public record GenerationDefaults(
      *
      * @param temperature 0 selects greedy decoding
      */
-    public record Wish(
+    public record Overrides(
             Optional<Double> temperature,
             Optional<Integer> topK,
             Optional<Double> topP,
             Optional<Double> minP,
             Optional<Double> repetitionPenalty) {
         /** Overrides nothing. */
-        public static final Wish NONE =
-                new Wish(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+        public static final Overrides NONE =
+                new Overrides(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
         private boolean requestsSampling() {
             return temperature.isPresent() || topK.isPresent() || topP.isPresent() || minP.orElse(0.0) > 0;
@@ -63,7 +63,7 @@ public record GenerationDefaults(
     }
 
     /** Merges a request's options with these defaults. */
-    public Sampling sampling(Wish overrides, long seed, Adjustments adjustments) {
+    public Sampling sampling(Overrides overrides, long seed, Adjustments adjustments) {
         double penalty = overrides.repetitionPenalty.orElse(repetitionPenalty);
         if (!doSample && !overrides.requestsSampling()) {
             return new Sampling(0, 0, 1, penalty, seed, adjustments);

@@ -10,8 +10,8 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
-import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
@@ -33,13 +33,13 @@ public final class GenerationQueue implements AutoCloseable {
             Receiver receiver) {}
 
     /** One attempt at a job. The device thread calls it while the caller waits. */
-    private final class Attempt implements WritingListener {
+    private final class Attempt implements GenerationListener {
         private final Job job;
         private final Generator.TokenListener listener;
         private final List<Completion.Token> tokens = new ArrayList<>();
         private int reservedTokens;
         private boolean outgrown;
-        private Completion.End end;
+        private Completion.FinishReason end;
 
         private Attempt(Job job, int reservedTokens) {
             this.job = job;
@@ -79,10 +79,10 @@ public final class GenerationQueue implements AutoCloseable {
         }
 
         @Override
-        public void onEnd(Completion.End reason) {
+        public void onEnd(Completion.FinishReason reason) {
             active.remove(this);
             end = reason;
-            if (outgrown && reason != Completion.End.STOP_TOKEN) {
+            if (outgrown && reason != Completion.FinishReason.STOP_TOKEN) {
                 waiting.addFirst(new Attempt(job, job.settings.maxNewTokens()));
             } else {
                 finished.add(this);
@@ -109,7 +109,10 @@ public final class GenerationQueue implements AutoCloseable {
 
     /** @param ensureCapacity prepares the device for a sequence with the given number of positions, or throws */
     GenerationQueue(
-            BatchLimits limits, SharedGenerator.OnDevice device, IntConsumer ensureCapacity, BooleanSupplier cancelled) {
+            BatchLimits limits,
+            SharedGenerator.OnDevice device,
+            IntConsumer ensureCapacity,
+            BooleanSupplier cancelled) {
         this.limits = limits;
         this.device = device;
         this.ensureCapacity = ensureCapacity;

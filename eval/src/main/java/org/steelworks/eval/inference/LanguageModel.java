@@ -57,7 +57,7 @@ public final class LanguageModel implements AutoCloseable {
     private final DeviceThread device;
     private Backend backend;
     /** Null on a CPU. */
-    private GpuRoom gpu;
+    private GpuMemoryPlan gpu;
     /** The decoder for all calls except {@link #share}, which creates its own. */
     private Decoder<?> decoder;
     /** Empty unless the model was fine-tuned with Steelworks. */
@@ -100,7 +100,8 @@ public final class LanguageModel implements AutoCloseable {
      *
      * @param memoryCheck receives the model's size before the weights are read, and throws if the model does not fit
      */
-    public static LanguageModel load(ModelChoice choice, ModelDevice modelDevice, Consumer<ModelSize> memoryCheck) throws IOException {
+    public static LanguageModel load(ModelChoice choice, ModelDevice modelDevice, Consumer<ModelSize> memoryCheck)
+            throws IOException {
         try (ModelFolder folder = ModelFolder.open(choice.path(), choice.base())) {
             ModelSize size = ModelSize.of(folder, modelDevice);
             memoryCheck.accept(size);
@@ -108,10 +109,12 @@ public final class LanguageModel implements AutoCloseable {
             try {
                 Optional<TrainedPrompt> trainedPrompt = TrainedPrompt.of(folder, choice.tokenizer());
                 List<Integer> endTokens = endTokens(folder, trainedPrompt);
-                Optional<ChatTemplateText> templateOverride = loadedTokenizer.isEmpty() || choice.thinking() == Thinking.AUTO
-                        ? Optional.empty()
-                        : withThinking(loadedTokenizer.get(), trainedPrompt, choice.thinking());
-                LanguageModel model = start(folder.name(), size, folder.notes(), folder.source(), loadedTokenizer, modelDevice);
+                Optional<ChatTemplateText> templateOverride =
+                        loadedTokenizer.isEmpty() || choice.thinking() == Thinking.AUTO
+                                ? Optional.empty()
+                                : withThinking(loadedTokenizer.get(), trainedPrompt, choice.thinking());
+                LanguageModel model =
+                        start(folder.name(), size, folder.notes(), folder.source(), loadedTokenizer, modelDevice);
                 model.trainedPrompt = trainedPrompt;
                 model.templateOverride = templateOverride;
                 model.endTokens = endTokens;
@@ -123,7 +126,8 @@ public final class LanguageModel implements AutoCloseable {
         }
     }
 
-    private static List<Integer> endTokens(ModelFolder folder, Optional<TrainedPrompt> trainedPrompt) throws IOException {
+    private static List<Integer> endTokens(ModelFolder folder, Optional<TrainedPrompt> trainedPrompt)
+            throws IOException {
         return ModelUsage.endIds(
                 folder.huggingFace().isPresent()
                         ? ModelUsage.generationOf(folder.huggingFace().get())
@@ -142,11 +146,18 @@ public final class LanguageModel implements AutoCloseable {
      */
     public static LanguageModel untrained(ModelSpec spec, long seed, Path tokenizer, ModelDevice modelDevice)
             throws IOException {
-        Optional<Tokenizer> loadedTokenizer = tokenizer == null ? Optional.empty() : Optional.of(Tokenizer.open(tokenizer));
+        Optional<Tokenizer> loadedTokenizer =
+                tokenizer == null ? Optional.empty() : Optional.of(Tokenizer.open(tokenizer));
         try {
             WeightSource initial =
                     (parameter, first, out) -> ParameterInit.fill(parameter, seed, first, out.asFloatBuffer());
-            return start("untrained", ModelSize.of(spec, false, modelDevice), List.of(), initial, loadedTokenizer, modelDevice);
+            return start(
+                    "untrained",
+                    ModelSize.of(spec, false, modelDevice),
+                    List.of(),
+                    initial,
+                    loadedTokenizer,
+                    modelDevice);
         } catch (IOException | RuntimeException e) {
             loadedTokenizer.ifPresent(Tokenizer::close);
             throw e;
@@ -174,12 +185,14 @@ public final class LanguageModel implements AutoCloseable {
         }
         List<String> allNotes = new ArrayList<>(notes);
         if (modelDevice.placement() == Placement.HOST && !KernelChoice.hasFma()) {
-            allNotes.add("This CPU has no FMA, so libtorch computes the model. Answers may then depend on --threads, --slots"
-                    + " and the CPU.");
+            allNotes.add(
+                    "This CPU has no FMA, so libtorch computes the model. Answers may then depend on --threads, --slots"
+                            + " and the CPU.");
         }
         DeviceThread device = size.paged()
                 ? DeviceThread.startWithoutLibtorch(MAX_QUEUED_CALLS)
-                : DeviceThread.start(modelDevice.placement(), new DeviceSettings(modelDevice.threads(), MAX_QUEUED_CALLS));
+                : DeviceThread.start(
+                        modelDevice.placement(), new DeviceSettings(modelDevice.threads(), MAX_QUEUED_CALLS));
         LanguageModel model = new LanguageModel(name, size, List.copyOf(allNotes), tokenizer, device);
         model.open(weights, modelDevice);
         return model;
@@ -206,7 +219,7 @@ public final class LanguageModel implements AutoCloseable {
         long heap = Runtime.getRuntime().maxMemory() / PREFIX_CACHE_HEAP_DIVISOR;
         try {
             if (modelDevice.isGpu()) {
-                gpu = GpuRoom.require(name, size, device.call("measure the GPU", GpuProbe::require));
+                gpu = GpuMemoryPlan.require(name, size, device.call("measure the GPU", GpuProbe::require));
                 prefixCacheBytes = Math.min(prefixCacheBytes, gpu.prefixBytes());
             }
             backend = device.call(
@@ -273,7 +286,9 @@ public final class LanguageModel implements AutoCloseable {
 
     private static Optional<ChatTemplateText> template(Tokenizer loadedTokenizer, Optional<TrainedPrompt> trainedPrompt)
             throws IOException {
-        return trainedPrompt.isEmpty() ? TemplateRule.untrained(loadedTokenizer) : trainedPrompt.map(TrainedPrompt::template);
+        return trainedPrompt.isEmpty()
+                ? TemplateRule.untrained(loadedTokenizer)
+                : trainedPrompt.map(TrainedPrompt::template);
     }
 
     private static Optional<ChatTemplateText> withThinking(
@@ -283,7 +298,9 @@ public final class LanguageModel implements AutoCloseable {
             throw new InvalidTokenizer(
                     loadedTokenizer + " has no chat template, so there is no thinking to turn on: omit --thinking");
         }
-        return modelTemplate.isEmpty() ? modelTemplate : Optional.of(ThinkingRule.apply(modelTemplate.get(), thinking, "--thinking"));
+        return modelTemplate.isEmpty()
+                ? modelTemplate
+                : Optional.of(ThinkingRule.apply(modelTemplate.get(), thinking, "--thinking"));
     }
 
     /**

@@ -231,13 +231,14 @@ public final class ModelFolder implements Closeable {
 
     void checkTokenizer(Tokenizer tokenizerToCheck) throws IOException {
         if (tokenizerToCheck.largestId() >= spec.vocabSize()) {
-            throw new IOException(tokenizerToCheck + " has ids up to " + tokenizerToCheck.largestId() + ", but the model " + name
-                    + " has vocab_size " + spec.vocabSize()
-                    + ": they do not match; specify the model's own tokenizer with --tokenizer");
+            throw new IOException(
+                    tokenizerToCheck + " has ids up to " + tokenizerToCheck.largestId() + ", but the model " + name
+                            + " has vocab_size " + spec.vocabSize()
+                            + ": they do not match; specify the model's own tokenizer with --tokenizer");
         }
         if (tokenizerDigest != null && !tokenizerToCheck.hasDigest(tokenizerDigest)) {
-            throw new IOException(tokenizerToCheck + " has digest " + tokenizerToCheck.digest() + ", the model " + name + " was trained with "
-                    + tokenizerDigest + ": give that tokenizer with --tokenizer");
+            throw new IOException(tokenizerToCheck + " has digest " + tokenizerToCheck.digest() + ", the model " + name
+                    + " was trained with " + tokenizerDigest + ": give that tokenizer with --tokenizer");
         }
     }
 

@@ -31,14 +31,17 @@ public record ModelSize(ModelSpec spec, long weightBytes, boolean paged, Shared 
         if (!base.paged || key.isEmpty()) {
             return base;
         }
-        long adapterBytes = folder.source() instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
-        return new ModelSize(base.spec, base.weightBytes + adapterBytes, true, new Shared(key, base.weightBytes), modelDevice);
+        long adapterBytes =
+                folder.source() instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
+        return new ModelSize(
+                base.spec, base.weightBytes + adapterBytes, true, new Shared(key, base.weightBytes), modelDevice);
     }
     /** @param bf16 whether the model's files store the weights in bf16 */
     public static ModelSize of(ModelSpec spec, boolean bf16, ModelDevice modelDevice) {
         ParameterTable table = ParameterTable.of(spec);
         if (!modelDevice.usesCpuDecoder(spec)) {
-            return new ModelSize(spec, InferenceFit.weightBytes(spec, modelDevice.precision()), false, Shared.NONE, modelDevice);
+            return new ModelSize(
+                    spec, InferenceFit.weightBytes(spec, modelDevice.precision()), false, Shared.NONE, modelDevice);
         }
         WeightFormat format = modelDevice.int8() ? WeightFormat.INT8 : bf16 ? WeightFormat.BF16 : WeightFormat.FP32;
         return new ModelSize(spec, PackedWeights.bytes(table, format), true, Shared.NONE, modelDevice);

@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.TopLogProbs;
-import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
@@ -41,14 +41,18 @@ public final class SharedGenerator implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedGenerator.class);
 
-    private record Wanted(
-            int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled, long bytes) {}
+    private record Job(
+            int[] prompt,
+            Generator.Request request,
+            GenerationListener listener,
+            BooleanSupplier cancelled,
+            long bytes) {}
 
     /** Forwards events to a request's listener and releases the request's memory reservation when it finishes. */
-    private final class Followed implements WritingListener {
-        private final Wanted job;
+    private final class TrackingListener implements GenerationListener {
+        private final Job job;
 
-        private Followed(Wanted job) {
+        private TrackingListener(Job job) {
             this.job = job;
         }
 
@@ -63,7 +67,7 @@ public final class SharedGenerator implements AutoCloseable {
         }
 
         @Override
-        public void onEnd(Completion.End end) {
+        public void onEnd(Completion.FinishReason end) {
             release(job);
             job.listener.onEnd(end);
         }
@@ -79,7 +83,7 @@ public final class SharedGenerator implements AutoCloseable {
     private final Limits limits;
     private final OnDevice device;
     private final Thread thread;
-    private final Deque<Wanted> waiting = new ArrayDeque<>();
+    private final Deque<Job> waiting = new ArrayDeque<>();
     private int activeCount;
     private long reservedBytes;
     private boolean closed;
@@ -98,7 +102,7 @@ public final class SharedGenerator implements AutoCloseable {
      *
      * @throws RejectedExecutionException if the queue is full or the generator is closed
      */
-    public void begin(int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
+    public void begin(int[] prompt, Generator.Request request, GenerationListener listener, BooleanSupplier cancelled) {
         long bytes = size.cacheBytes(BatchGenerator.capacity(size.spec(), prompt.length, request.maxNewTokens()));
         synchronized (this) {
             if (closed) {
@@ -107,13 +111,13 @@ public final class SharedGenerator implements AutoCloseable {
             if (waiting.size() >= limits.waiting) {
                 throw new RejectedExecutionException(waiting.size() + " sequences are already queued");
             }
-            waiting.add(new Wanted(prompt, request, listener, cancelled, bytes));
+            waiting.add(new Job(prompt, request, listener, cancelled, bytes));
             notifyAll();
         }
     }
 
     /** Reports a failure. An exception from the listener is only logged, so that other requests continue. */
-    private static void fail(Wanted job, RuntimeException cause) {
+    private static void fail(Job job, RuntimeException cause) {
         try {
             job.listener.onFailure(cause);
         } catch (RuntimeException e) {
@@ -121,14 +125,14 @@ public final class SharedGenerator implements AutoCloseable {
         }
     }
 
-    private synchronized void release(Wanted job) {
+    private synchronized void release(Job job) {
         activeCount--;
         reservedBytes -= job.bytes;
     }
 
     private void loop() {
-        for (List<Wanted> next = next(); next != null; next = next()) {
-            Deque<Wanted> toStart = new ArrayDeque<>(next);
+        for (List<Job> next = next(); next != null; next = next()) {
+            Deque<Job> toStart = new ArrayDeque<>(next);
             try {
                 device.run("write", generator -> {
                     while (!toStart.isEmpty()) {
@@ -146,9 +150,9 @@ public final class SharedGenerator implements AutoCloseable {
     /**
      * Fails all admitted sequences after an error that is not specific to one of them, so that no caller waits forever.
      */
-    private void failAll(Collection<Wanted> notStarted, Throwable cause) {
+    private void failAll(Collection<Job> notStarted, Throwable cause) {
         IllegalStateException failure = new IllegalStateException("the model cannot generate now: " + cause, cause);
-        notStarted.forEach(job -> new Followed(job).onFailure(failure));
+        notStarted.forEach(job -> new TrackingListener(job).onFailure(failure));
         try {
             device.run("end all sequences", BatchGenerator::close);
         } catch (RuntimeException | Error e) {
@@ -159,8 +163,8 @@ public final class SharedGenerator implements AutoCloseable {
         }
     }
 
-    private void begin(BatchGenerator<?> generator, Wanted job) {
-        Followed trackingListener = new Followed(job);
+    private void begin(BatchGenerator<?> generator, Job job) {
+        TrackingListener trackingListener = new TrackingListener(job);
         try {
             generator.begin(job.prompt, job.request, trackingListener, job.cancelled);
         } catch (RuntimeException e) {
@@ -169,9 +173,9 @@ public final class SharedGenerator implements AutoCloseable {
     }
 
     /** Returns the requests to start in the next step, or null if closed. Blocks while there is no work. */
-    private List<Wanted> next() {
-        List<Wanted> cancelledJobs = new ArrayList<>();
-        List<Wanted> next = new ArrayList<>();
+    private List<Job> next() {
+        List<Job> cancelledJobs = new ArrayList<>();
+        List<Job> next = new ArrayList<>();
         synchronized (this) {
             while (!closed && activeCount == 0 && waiting.isEmpty()) {
                 try {
@@ -183,15 +187,15 @@ public final class SharedGenerator implements AutoCloseable {
             if (closed) {
                 return null;
             }
-            for (Iterator<Wanted> iterator = waiting.iterator(); iterator.hasNext(); ) {
-                Wanted job = iterator.next();
+            for (Iterator<Job> iterator = waiting.iterator(); iterator.hasNext(); ) {
+                Job job = iterator.next();
                 if (job.cancelled.getAsBoolean()) {
                     iterator.remove();
                     cancelledJobs.add(job);
                 }
             }
             while (!waiting.isEmpty() && (activeCount == 0 || reservedBytes + waiting.peek().bytes <= limits.memory)) {
-                Wanted job = waiting.remove();
+                Job job = waiting.remove();
                 activeCount++;
                 reservedBytes += job.bytes;
                 next.add(job);
@@ -204,7 +208,7 @@ public final class SharedGenerator implements AutoCloseable {
     /** Cancels all sequences and notifies their listeners. */
     @Override
     public void close() {
-        List<Wanted> remaining;
+        List<Job> remaining;
         synchronized (this) {
             if (closed && waiting.isEmpty()) {
                 return;

@@ -35,8 +35,8 @@ public record TextGenerator(LanguageModel model) {
      * @param text the generated text without special tokens, or empty if the model has no tokenizer
      * @param end the finish reason
      */
-    public record Written(List<Integer> promptIds, List<Integer> ids, String text, Completion.End end) {
-        public Written {
+    public record Result(List<Integer> promptIds, List<Integer> ids, String text, Completion.FinishReason end) {
+        public Result {
             promptIds = List.copyOf(promptIds);
             ids = List.copyOf(ids);
         }
@@ -67,13 +67,13 @@ public record TextGenerator(LanguageModel model) {
      *
      * @param onText receives the text incrementally, on another thread
      */
-    public Written complete(String prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
+    public Result complete(String prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         int[] ids = model.tokenizer().encodePrompt(prompt);
         if (ids.length == 0) {
             throw new IllegalArgumentException("the prompt is empty: give a text to continue");
         }
-        return generateWith(TokenText.continuing(model.tokenizer()), ids, settings, onText, cancelled);
+        return generateWith(Detokenizer.continuing(model.tokenizer()), ids, settings, onText, cancelled);
     }
 
     /** The tokens that end an answer in a chat: the {@link #defaultStops}, and the end of a message. */
@@ -93,35 +93,35 @@ public record TextGenerator(LanguageModel model) {
      *
      * @throws IOException if the chat format is unknown
      */
-    public Written answer(
+    public Result answer(
             List<ChatMessage> conversation, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         int[] prompt = prompt(conversation);
         Tokenizer tokenizer = model.tokenizer();
-        if (!TokenText.spacePrecedesAnswer(tokenizer, prompt)) {
+        if (!Detokenizer.spacePrecedesAnswer(tokenizer, prompt)) {
             return write(prompt, settings, onText, cancelled);
         }
-        return generateWith(TokenText.answering(tokenizer, prompt), prompt, settings, onText, cancelled);
+        return generateWith(Detokenizer.answering(tokenizer, prompt), prompt, settings, onText, cancelled);
     }
 
-    private Written generateWith(
-            TokenText decoder, int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
+    private Result generateWith(
+            Detokenizer decoder, int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         StringBuilder text = new StringBuilder();
         TextStream stream = new TextStream(model.tokenizer(), decoder, onText.andThen(text::append));
-        Written result = generate(prompt, settings, stream, cancelled);
-        return new Written(result.promptIds(), result.ids(), text.toString(), result.end());
+        Result result = generate(prompt, settings, stream, cancelled);
+        return new Result(result.promptIds(), result.ids(), text.toString(), result.end());
     }
 
     /** Continues token ids. */
-    public Written write(int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
+    public Result write(int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
         Generator.TokenListener listener =
                 model.hasTokenizer() ? new TextStream(model.tokenizer(), onText) : Generator.TokenListener.ALL;
         return generate(prompt, settings, listener, cancelled);
     }
 
-    private Written generate(
+    private Result generate(
             int[] prompt, Settings settings, Generator.TokenListener listener, BooleanSupplier cancelled)
             throws IOException {
         checkIds(prompt);
@@ -134,7 +134,7 @@ public record TextGenerator(LanguageModel model) {
             stream.flush();
         }
         String text = model.hasTokenizer() ? text(ids) : "";
-        return new Written(boxed(prompt), boxed(ids), text, completion.finishReason());
+        return new Result(boxed(prompt), boxed(ids), text, completion.finishReason());
     }
 
     /** The text of generated tokens. Special tokens are left out, except for the tags of a reasoning block. */

@@ -13,14 +13,14 @@ final class TextStream implements Generator.TokenListener {
     private static final List<String> TAGS = List.of(Reasoning.OPEN, Reasoning.CLOSE);
 
     private final Tokenizer tokenizer;
-    private final TokenText text;
+    private final Detokenizer text;
     private final Consumer<String> onText;
 
     TextStream(Tokenizer tokenizer, Consumer<String> onText) {
-        this(tokenizer, new TokenText(tokenizer, true), onText);
+        this(tokenizer, new Detokenizer(tokenizer, true), onText);
     }
 
-    TextStream(Tokenizer tokenizer, TokenText text, Consumer<String> onText) {
+    TextStream(Tokenizer tokenizer, Detokenizer text, Consumer<String> onText) {
         this.tokenizer = tokenizer;
         this.text = text;
         this.onText = onText;

@@ -93,7 +93,8 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
             return Optional.empty();
         }
         Path startingModel = Path.of(JSON.readTree(rows.toFile()).path("start").asText());
-        ObjectNode generation = readStartingModel && Files.isDirectory(startingModel) ? ModelUsage.generationOf(startingModel) : null;
+        ObjectNode generation =
+                readStartingModel && Files.isDirectory(startingModel) ? ModelUsage.generationOf(startingModel) : null;
         return TemplateRule.trained(name, null, ChatTemplateText.in(tokenizer))
                 .map(template -> new TrainedPrompt(template, generation));
     }

@@ -19,9 +19,9 @@ final class VectorLikelihoods {
 
     private final VectorModel model;
     private final BooleanSupplier cancelled;
-    private final List<Text> sequences;
+    private final List<Sequence> sequences;
 
-    private static final class Text {
+    private static final class Sequence {
         final Continuation continuation;
         final int[] input;
         final PagedCache cache;
@@ -31,7 +31,7 @@ final class VectorLikelihoods {
 
         Likelihood score = Likelihood.CERTAIN;
 
-        Text(Continuation continuation, int[] firstInput, ModelSpec spec) {
+        Sequence(Continuation continuation, int[] firstInput, ModelSpec spec) {
             this.continuation = continuation;
             this.input = continuation.input();
             this.cache = new PagedCache(spec);
@@ -45,14 +45,14 @@ final class VectorLikelihoods {
         this.cancelled = cancelled;
         int[] first = continuations.get(0).input();
         this.sequences = continuations.stream()
-                .map(continuation -> new Text(continuation, first, model.spec()))
+                .map(continuation -> new Sequence(continuation, first, model.spec()))
                 .toList();
     }
 
     List<Likelihood> compute() {
-        Text first = sequences.get(0);
+        Sequence first = sequences.get(0);
         read(List.of(first));
-        List<Text> others = sequences.stream()
+        List<Sequence> others = sequences.stream()
                 .skip(1)
                 .filter(sequence -> sequence.sharedLength < sequence.input.length)
                 .toList();
@@ -61,13 +61,13 @@ final class VectorLikelihoods {
         return sequences.stream().map(sequence -> sequence.score).toList();
     }
 
-    private void read(List<Text> batch) {
-        List<Text> remaining = new ArrayList<>(batch);
+    private void read(List<Sequence> batch) {
+        List<Sequence> remaining = new ArrayList<>(batch);
         while (!remaining.isEmpty()) {
             List<VectorModel.Part> parts =
                     remaining.stream().map(VectorLikelihoods::nextChunk).toList();
             model.read(parts, cancelled);
-            List<List<Text>> scored = new ArrayList<>();
+            List<List<Sequence>> scored = new ArrayList<>();
             List<Integer> positions = new ArrayList<>();
             for (int i = 0; i < parts.size(); i++) {
                 int end = remaining.get(i).cache.length();
@@ -81,15 +81,18 @@ final class VectorLikelihoods {
         }
     }
 
-    private static VectorModel.Part nextChunk(Text sequence) {
+    private static VectorModel.Part nextChunk(Sequence sequence) {
         int from = sequence.cache.length();
         return new VectorModel.Part(
-                sequence.cache, Arrays.copyOfRange(sequence.input, from, Math.min(from + CHUNK, sequence.input.length)));
+                sequence.cache,
+                Arrays.copyOfRange(sequence.input, from, Math.min(from + CHUNK, sequence.input.length)));
     }
 
     /** Returns the sequences that need the logits at the given position of {@code prefilled}. */
-    private List<Text> scoredAt(Text prefilled, int position) {
-        return (position < prefilled.sharedLength ? sequences.stream().filter(sequence -> position < sequence.sharedLength) : Stream.of(prefilled))
+    private List<Sequence> scoredAt(Sequence prefilled, int position) {
+        return (position < prefilled.sharedLength
+                        ? sequences.stream().filter(sequence -> position < sequence.sharedLength)
+                        : Stream.of(prefilled))
                 .filter(sequence -> position + 1 >= sequence.continuation.first())
                 .toList();
     }
@@ -97,14 +100,15 @@ final class VectorLikelihoods {
     /**
      * Updates the scores. Both lists have one element per row of the last pass. Adjacent rows share one LM head matmul.
      */
-    private void score(List<List<Text>> scored, List<Integer> positions) {
+    private void score(List<List<Sequence>> scored, List<Integer> positions) {
         int from = 0;
         for (int to = 0; to <= scored.size(); to++) {
             if (to == scored.size() || scored.get(to).isEmpty()) {
                 model.logits(from, to, (logits, row) -> {
                     double normalizer = VectorModel.logSumExp(logits);
-                    for (Text sequence : scored.get(row)) {
-                        sequence.score = sequence.score.append(logits, sequence.continuation.ids()[positions.get(row) + 1], normalizer);
+                    for (Sequence sequence : scored.get(row)) {
+                        sequence.score = sequence.score.append(
+                                logits, sequence.continuation.ids()[positions.get(row) + 1], normalizer);
                     }
                 });
                 from = to + 1;

@@ -14,10 +14,10 @@ import org.steelworks.eval.score.TaskScore;
  * @param available the number of problems in the data set, which may exceed the number evaluated
  */
 record ChatProblemRun(
-        String name, WrittenAnswer answers, int fewShot, long available, List<Problem> problems, Grader grader)
+        String name, ChatAnswers answers, int fewShot, long available, List<Problem> problems, Grader grader)
         implements TaskRun {
     /** A prompt, with the {@code doc} and {@code target} of its line in the samples file. */
-    record Problem(ObjectNode doc, String target, WrittenAnswer.Question question) {}
+    record Problem(ObjectNode doc, String target, ChatAnswers.Question question) {}
 
     /** Adds the verdict to a line that has the problem and the model's answer. */
     interface Grader {
@@ -47,11 +47,11 @@ record ChatProblemRun(
 
     @Override
     public TaskScore score(List<ObjectNode> lines) {
-        return WrittenAnswer.score(name, name, lines, available, fewShot);
+        return ChatAnswers.score(name, name, lines, available, fewShot);
     }
 
     @Override
     public ObjectNode settings() {
-        return WrittenAnswer.settings(name, "test", fewShot, problems.get(0).question());
+        return ChatAnswers.settings(name, "test", fewShot, problems.get(0).question());
     }
 }

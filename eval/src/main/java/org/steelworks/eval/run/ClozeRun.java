@@ -65,7 +65,8 @@ final class ClozeRun implements LikelihoodRun {
 
     private List<ClozeQuestion.Request> requests(int sample) {
         ClozeQuestion question = questions.get(sample);
-        String fewShotPrefix = examples.get(sample).stream().map(ClozeQuestion::asExample).collect(Collectors.joining());
+        String fewShotPrefix =
+                examples.get(sample).stream().map(ClozeQuestion::asExample).collect(Collectors.joining());
         return IntStream.range(0, question.options().size())
                 .mapToObj(question::request)
                 .map(request -> new ClozeQuestion.Request(
@@ -126,7 +127,8 @@ final class ClozeRun implements LikelihoodRun {
                             IntStream.of(tokens.continuations().get(0)))
                     .toArray();
             int truncated = Math.max(0, ids.length - maxPositions() - 1);
-            continuations.add(new Continuation(Arrays.copyOfRange(ids, truncated, ids.length), tokens.context().length - truncated));
+            continuations.add(new Continuation(
+                    Arrays.copyOfRange(ids, truncated, ids.length), tokens.context().length - truncated));
             maxTruncated = Math.max(maxTruncated, truncated);
         }
         grade(line, question, model.likelihoods(continuations, cancelled));
@@ -164,7 +166,13 @@ final class ClozeRun implements LikelihoodRun {
             higherIsBetter.put(metric, true);
         }
         return new TaskScore(
-                name(), name(), metrics, higherIsBetter, lines.size(), data.questions().size(), fewShot());
+                name(),
+                name(),
+                metrics,
+                higherIsBetter,
+                lines.size(),
+                data.questions().size(),
+                fewShot());
     }
 
     private int fewShot() {
@@ -177,8 +185,9 @@ final class ClozeRun implements LikelihoodRun {
                 lines.stream().filter(line -> line.path(TOKENS_CUT).asInt() > 0).count();
         return truncated == 0
                 ? Optional.empty()
-                : Optional.of(truncated + " prompts of " + name() + " are too long for the model and were truncated at the"
-                        + " start; the samples file says which (" + TOKENS_CUT + ")");
+                : Optional.of(
+                        truncated + " prompts of " + name() + " are too long for the model and were truncated at the"
+                                + " start; the samples file says which (" + TOKENS_CUT + ")");
     }
 
     @Override

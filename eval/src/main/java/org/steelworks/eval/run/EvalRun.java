@@ -21,7 +21,7 @@ import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelChoice;
@@ -32,13 +32,13 @@ import org.steelworks.eval.result.ResultsJson;
 import org.steelworks.eval.result.ResultsWriter;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.score.TaskScore;
+import org.steelworks.eval.source.ChoiceDataset;
 import org.steelworks.eval.source.ClozeFiles;
-import org.steelworks.eval.source.ExamFolder;
+import org.steelworks.eval.source.CustomExamples;
 import org.steelworks.eval.source.InvalidTaskData;
-import org.steelworks.eval.source.OwnExamples;
 import org.steelworks.eval.source.PromptsFile;
 import org.steelworks.eval.source.TextDocuments;
-import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.ChoiceBenchmark;
 import org.steelworks.eval.task.ClozeBenchmark;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.LetterTask;
@@ -60,7 +60,7 @@ public final class EvalRun {
     private final EvalListener listener;
     private final BooleanSupplier cancelled;
     private final Clock clock;
-    private final PassedOver skipped = new PassedOver();
+    private final SkippedFiles skipped = new SkippedFiles();
     private final Map<Path, EvalTask> clozeFiles = new HashMap<>();
 
     private EvalRun(EvalSpec spec, EvalListener listener, BooleanSupplier cancelled, Clock clock) {
@@ -158,7 +158,10 @@ public final class EvalRun {
         }
         List<TaskRun> runs = new ArrayList<>();
         ModelChoice choice = new ModelChoice(
-                spec.model(), spec.tokenizer(), spec.base(), spec.promptOptions().thinking());
+                spec.model(),
+                spec.tokenizer(),
+                spec.base(),
+                spec.promptOptions().thinking());
         try (LanguageModel model = LanguageModel.load(choice, device)) {
             for (Opener opener : openers) {
                 runs.addAll(opener.open(model));
@@ -179,8 +182,9 @@ public final class EvalRun {
         Path data = spec.data(task);
         return switch (task) {
             case CMMLU, CEVAL, MMLU -> {
-                ChoiceExam benchmark = ChoiceExam.of(task).orElseThrow();
-                ExamFolder folder = ExamFolder.read(data, benchmark, spec.promptOptions().requirements(benchmark, spec.fewShot()), skipped);
+                ChoiceBenchmark benchmark = ChoiceBenchmark.of(task).orElseThrow();
+                ChoiceDataset folder = ChoiceDataset.read(
+                        data, benchmark, spec.promptOptions().requirements(benchmark, spec.fewShot()), skipped);
                 yield model -> subjects(folder, model, mappers);
             }
             case GSM8K -> model -> List.of(Gsm8kRun.open(data, model, spec, mappers, skipped));
@@ -203,7 +207,7 @@ public final class EvalRun {
             }
             case EXAMPLES -> {
                 ExampleReward reward = spec.promptOptions().reward();
-                OwnExamples examples = OwnExamples.read(customDataPath(task), reward, spec.limit(), skipped);
+                CustomExamples examples = CustomExamples.read(customDataPath(task), reward, spec.limit(), skipped);
                 yield model -> List.of(new ExamplesRun(examples, model, reward, mappers));
             }
         };
@@ -222,14 +226,15 @@ public final class EvalRun {
         return data;
     }
 
-    private List<TaskRun> subjects(ExamFolder folder, LanguageModel model, PromptMappers mappers) throws IOException {
+    private List<TaskRun> subjects(ChoiceDataset folder, LanguageModel model, PromptMappers mappers)
+            throws IOException {
         Optional<LetterTask> letterTask = spec.promptOptions().byLetters(folder.benchmark());
         List<TaskRun> runs = new ArrayList<>();
         for (String subject : folder.subjects().keySet()) {
             runs.add(
                     letterTask.isPresent()
-                            ? LetterExamRun.open(letterTask.get(), folder, subject, model, spec.limit(), mappers)
-                            : ChatExamRun.open(folder, subject, model, spec, mappers));
+                            ? LetterChoiceRun.open(letterTask.get(), folder, subject, model, spec.limit(), mappers)
+                            : ChatChoiceRun.open(folder, subject, model, spec, mappers));
         }
         return runs;
     }
@@ -252,23 +257,24 @@ public final class EvalRun {
         return Sha256.of(key).substring(0, 16);
     }
 
-    private ScoreReport publish(LanguageModel model, Map<TaskRun, List<ObjectNode>> samples, long resumed, long startMillis)
+    private ScoreReport publish(
+            LanguageModel model, Map<TaskRun, List<ObjectNode>> samples, long resumed, long startMillis)
             throws IOException {
         List<TaskScore> scores = new ArrayList<>();
         Map<String, ObjectNode> settings = new LinkedHashMap<>();
-        Map<TaskScore, ExamPart> parts = new LinkedHashMap<>();
-        Shortened truncation = Shortened.NONE;
+        Map<TaskScore, BenchmarkSubject> parts = new LinkedHashMap<>();
+        TruncationCounts truncation = TruncationCounts.NONE;
         for (Map.Entry<TaskRun, List<ObjectNode>> task : samples.entrySet()) {
             TaskScore score = task.getKey().score(task.getValue());
             scores.add(score);
             ObjectNode taskSettings = task.getKey().settings();
-            Shortened taskTruncation = Shortened.of(task.getValue());
+            TruncationCounts taskTruncation = TruncationCounts.of(task.getValue());
             taskTruncation.addTo(taskSettings);
             truncation = truncation.plus(taskTruncation);
             settings.put(score.name(), taskSettings);
             task.getKey().part().ifPresent(part -> parts.put(score, part));
         }
-        List<TaskScore.Group> groups = ExamGroups.of(parts);
+        List<TaskScore.Group> groups = BenchmarkGroups.of(parts);
         String name = ModelFolder.nameOf(spec.model(), spec.model().toString());
         ResultsWriter writer = ResultsWriter.of(spec.out(), name, clock);
         List<Path> files = new ArrayList<>();
@@ -289,12 +295,12 @@ public final class EvalRun {
         return new ScoreReport(model.name(), scores, groups, results, files, resumed, notes, seconds);
     }
 
-    private List<String> notes(LanguageModel model, Collection<ExamPart> parts) {
+    private List<String> notes(LanguageModel model, Collection<BenchmarkSubject> parts) {
         List<String> notes = new ArrayList<>(model.notes());
         if (!spec.promptMappers().isEmpty()) {
             notes.add("prompts are processed by the cleaning operators " + String.join(", ", spec.promptMappers()));
         }
-        for (ExamPart part : parts) {
+        for (BenchmarkSubject part : parts) {
             if (part.benchmark().categoriesOf(part.subject()).isEmpty()) {
                 notes.add(part.subject() + " is not a subject of "
                         + part.benchmark().key().toUpperCase(Locale.ROOT)

@@ -4,7 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.eval.inference.ModelDevice;
-import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.ChoiceBenchmark;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.reward.ExactMatch;
@@ -55,7 +55,7 @@ public record EvalSpec(
                 throw new IllegalArgumentException("the lm-eval style is not available for " + task.key()
                         + ": evaluate it separately, in the style " + Style.ORIGINAL.key());
             }
-            ChoiceExam.of(task).ifPresent(promptOptions::byLetters);
+            ChoiceBenchmark.of(task).ifPresent(promptOptions::byLetters);
         }
         if (!(promptOptions.reward() instanceof ExactMatch) && !tasks.contains(EvalTask.EXAMPLES)) {
             throw new IllegalArgumentException(
@@ -93,15 +93,18 @@ public record EvalSpec(
     }
 
     public EvalSpec withModel(Path other) {
-        return new EvalSpec(other, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, promptOptions, base);
+        return new EvalSpec(
+                other, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, promptOptions, base);
     }
 
     public EvalSpec withLimit(long samples) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, samples, fewShot, promptMappers, device, promptOptions, base);
+        return new EvalSpec(
+                model, tokenizer, tasks, data, out, samples, fewShot, promptMappers, device, promptOptions, base);
     }
 
     public EvalSpec withFewShot(int examples) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, limit, examples, promptMappers, device, promptOptions, base);
+        return new EvalSpec(
+                model, tokenizer, tasks, data, out, limit, examples, promptMappers, device, promptOptions, base);
     }
 
     public EvalSpec withPromptOptions(PromptOptions other) {

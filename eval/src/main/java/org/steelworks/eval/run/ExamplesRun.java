@@ -17,8 +17,8 @@ import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.score.TaskScore;
+import org.steelworks.eval.source.CustomExamples;
 import org.steelworks.eval.source.InvalidTaskData;
-import org.steelworks.eval.source.OwnExamples;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.ExactMatch;
@@ -36,24 +36,25 @@ final class ExamplesRun implements TaskRun {
     /** For exact match, an answer is limited to twice the reference's tokens plus this margin. */
     private static final int SPARE_TOKENS = 32;
 
-    private final OwnExamples data;
+    private final CustomExamples data;
     private final LanguageModel model;
     private final ExampleReward reward;
-    private final List<WrittenAnswer.Question> prompts = new ArrayList<>();
+    private final List<ChatAnswers.Question> prompts = new ArrayList<>();
 
     /** @throws IOException also if a prompt is invalid or too long for the model */
-    ExamplesRun(OwnExamples data, LanguageModel model, ExampleReward reward, PromptMappers mappers) throws IOException {
+    ExamplesRun(CustomExamples data, LanguageModel model, ExampleReward reward, PromptMappers mappers)
+            throws IOException {
         this.data = data;
         this.model = model;
         this.reward = reward;
         ChatPrompt chat = model.chat();
-        for (OwnExamples.Question question : data.questions()) {
+        for (CustomExamples.Question question : data.questions()) {
             List<ChatMessage> messages = question.messages().stream()
                     .map(message -> message.withContent(mappers.map(message.content())))
                     .toList();
-            WrittenAnswer.Question prompt;
+            ChatAnswers.Question prompt;
             try {
-                prompt = WrittenAnswer.Question.of(chat, messages, 0);
+                prompt = ChatAnswers.Question.of(chat, messages, 0);
             } catch (IllegalArgumentException e) {
                 throw new InvalidTaskData(question.where() + ": " + e.getMessage() + "; fix or remove the row", e);
             }
@@ -80,7 +81,7 @@ final class ExamplesRun implements TaskRun {
     /** The hash covers the row and the reward, because a journaled sample includes its verdict. */
     @Override
     public String promptHash(long sample) {
-        OwnExamples.Question question = data.questions().get((int) sample);
+        CustomExamples.Question question = data.questions().get((int) sample);
         return Sha256.of(reward.name()
                 + question.row()
                 + Arrays.toString(prompts.get((int) sample).ids()));
@@ -89,22 +90,23 @@ final class ExamplesRun implements TaskRun {
     @Override
     public void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
             throws IOException {
-        OwnExamples.Question question = data.questions().get((int) sample);
+        CustomExamples.Question question = data.questions().get((int) sample);
         JsonNode reference = question.row().path("answer");
         String target = reference.isContainerNode() ? reference.toString() : reference.asText("");
         ObjectNode doc = JsonNodeFactory.instance.objectNode();
         doc.put("question", question.messages().stream().map(ChatMessage::text).collect(Collectors.joining("\n\n")));
         ObjectNode line = SampleLine.of(sample, doc.put("answer", target), target, promptHash(sample));
         String expected = reference.isContainerNode() ? target : FinalAnswer.of(target);
-        int maxTokens = isExact() ? 2 * model.tokenizer().encodeLiterally(expected).length + SPARE_TOKENS : MAX_ANSWER_TOKENS;
-        new WrittenAnswer(model, maxTokens)
+        int maxTokens =
+                isExact() ? 2 * model.tokenizer().encodeLiterally(expected).length + SPARE_TOKENS : MAX_ANSWER_TOKENS;
+        new ChatAnswers(model, maxTokens)
                 .enqueue(prompts.get((int) sample), line, queue, answered -> sink.accept(grade(question, answered)));
     }
 
-    private ObjectNode grade(OwnExamples.Question question, ObjectNode line) throws IOException {
-        String answer = WrittenAnswer.answer(line);
-        double value = reward.of(question.row(), isExact() ? answer : WrittenAnswer.response(line));
-        WrittenAnswer.putVerdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
+    private ObjectNode grade(CustomExamples.Question question, ObjectNode line) throws IOException {
+        String answer = ChatAnswers.answer(line);
+        double value = reward.of(question.row(), isExact() ? answer : ChatAnswers.response(line));
+        ChatAnswers.putVerdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
         return line.put(REWARD, value);
     }
 
@@ -123,9 +125,8 @@ final class ExamplesRun implements TaskRun {
             higherIsBetter.put(metric, true);
         }
         metrics.put(
-                WrittenAnswer.CUT_OFF,
-                SampleLine.mean(lines, WrittenAnswer.CUT_OFF).mean());
-        higherIsBetter.put(WrittenAnswer.CUT_OFF, false);
+                ChatAnswers.CUT_OFF, SampleLine.mean(lines, ChatAnswers.CUT_OFF).mean());
+        higherIsBetter.put(ChatAnswers.CUT_OFF, false);
         return new TaskScore(name(), name(), metrics, higherIsBetter, lines.size(), data.available(), 0);
     }
 

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.source.Gsm8kFile;
 import org.steelworks.eval.task.answer.NumberAnswer;
@@ -19,9 +19,9 @@ final class Gsm8kRun {
     private Gsm8kRun() {}
 
     /** Reads the problems and makes all prompts. */
-    static TaskRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers, PassedOver skipped)
+    static TaskRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers, SkippedFiles skipped)
             throws IOException {
-        WrittenAnswer answers = new WrittenAnswer(model, MAX_ANSWER_TOKENS);
+        ChatAnswers answers = new ChatAnswers(model, MAX_ANSWER_TOKENS);
         List<Gsm8kFile.Problem> problems = Gsm8kFile.problems(data, skipped);
         StringBuilder examples = new StringBuilder();
         for (Gsm8kFile.Problem example : Gsm8kFile.examples(data, spec.fewShot(), skipped)) {
@@ -38,8 +38,10 @@ final class Gsm8kRun {
                     .objectNode()
                     .put("question", problem.question())
                     .put("answer", problem.answer());
-            WrittenAnswer.Question question = answers.question(
-                    problem.question(), questionText -> mappers.map(spec.fewShot() == 0 ? questionText : examples + stepByStepPrompt(questionText)));
+            ChatAnswers.Question question = answers.question(
+                    problem.question(),
+                    questionText -> mappers.map(
+                            spec.fewShot() == 0 ? questionText : examples + stepByStepPrompt(questionText)));
             samples.add(new ChatProblemRun.Problem(doc, problem.answer(), question));
         }
         return new ChatProblemRun(NAME, answers, spec.fewShot(), problems.size(), samples, Gsm8kRun::grade);
@@ -51,10 +53,10 @@ final class Gsm8kRun {
 
     /** Grades the answer in {@code line} and adds the verdict to that line. */
     static void grade(ObjectNode line) {
-        String response = WrittenAnswer.answer(line);
+        String response = ChatAnswers.answer(line);
         String last = NumberAnswer.last(response).orElse("");
         boolean correct =
                 NumberAnswer.same(response, line.path("doc").path("answer").asText());
-        WrittenAnswer.putVerdict(line, last, "last number", !last.isEmpty(), correct);
+        ChatAnswers.putVerdict(line, last, "last number", !last.isEmpty(), correct);
     }
 }

@@ -7,14 +7,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.sandbox.PythonSandbox;
 import org.steelworks.eval.sandbox.Verdict;
 import org.steelworks.eval.source.HumanEvalFile;
 import org.steelworks.eval.task.CodeProblem;
 import org.steelworks.eval.task.answer.CodeAnswer;
-import org.steelworks.eval.task.answer.Found;
+import org.steelworks.eval.task.answer.ExtractedAnswer;
 
 /** Evaluates HumanEval in chat mode as pass@1: a generated function is correct if it passes its test. */
 final class HumanEvalRun {
@@ -28,13 +28,13 @@ final class HumanEvalRun {
      *
      * @throws IOException also if the sandbox is unavailable or the reference solutions fail
      */
-    static TaskRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers, PassedOver skipped)
+    static TaskRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers, SkippedFiles skipped)
             throws IOException {
         List<CodeProblem> all = HumanEvalFile.problems(data, skipped);
         List<CodeProblem> chosen = all.subList(0, (int) Math.min(spec.limit(), all.size()));
         PythonSandbox sandbox = PythonSandbox.open();
         requireSolutions(chosen, sandbox);
-        WrittenAnswer answers = new WrittenAnswer(model, MAX_ANSWER_TOKENS);
+        ChatAnswers answers = new ChatAnswers(model, MAX_ANSWER_TOKENS);
         List<ChatProblemRun.Problem> samples = new ArrayList<>();
         for (CodeProblem problem : chosen) {
             ObjectNode doc = JsonNodeFactory.instance
@@ -44,7 +44,7 @@ final class HumanEvalRun {
                     .put("entry_point", problem.function())
                     .put("canonical_solution", problem.solution())
                     .put("test", problem.test());
-            WrittenAnswer.Question question =
+            ChatAnswers.Question question =
                     answers.question(problem.text(), text -> mappers.map(problem.question(text)));
             samples.add(new ChatProblemRun.Problem(doc, problem.solution(), question));
         }
@@ -76,7 +76,7 @@ final class HumanEvalRun {
      * @param lines samples with a problem and an answer. The verdicts are added to them.
      */
     static void grade(List<ObjectNode> lines, PythonSandbox sandbox) throws IOException {
-        List<Found> extracted = new ArrayList<>();
+        List<ExtractedAnswer> extracted = new ArrayList<>();
         List<String> programs = new ArrayList<>();
         for (ObjectNode line : lines) {
             JsonNode doc = line.path("doc");
@@ -86,15 +86,15 @@ final class HumanEvalRun {
                     doc.path("entry_point").asText(),
                     doc.path("canonical_solution").asText(),
                     doc.path("test").asText());
-            Found code = CodeAnswer.of(WrittenAnswer.answer(line), problem.function());
+            ExtractedAnswer code = CodeAnswer.of(ChatAnswers.answer(line), problem.function());
             extracted.add(code);
             programs.add(problem.program(code.answer()));
         }
         List<Verdict> verdicts = sandbox.run(programs);
         for (int i = 0; i < lines.size(); i++) {
-            Found code = extracted.get(i);
+            ExtractedAnswer code = extracted.get(i);
             Verdict verdict = verdicts.get(i);
-            WrittenAnswer.putVerdict(lines.get(i), code.answer(), code.rule(), code.found(), verdict.passed());
+            ChatAnswers.putVerdict(lines.get(i), code.answer(), code.rule(), code.found(), verdict.passed());
             lines.get(i).put("verdict", verdict.text());
         }
     }

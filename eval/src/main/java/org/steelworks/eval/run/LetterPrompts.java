@@ -6,8 +6,8 @@ import java.util.List;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.task.ChoicePrompt;
-import org.steelworks.eval.task.LeastCut;
 import org.steelworks.eval.task.LetterTask;
+import org.steelworks.eval.task.MinTruncation;
 import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.tokens.Tokenizer;
@@ -25,11 +25,11 @@ final class LetterPrompts {
      * @param fitted records the examples and header dropped to fit the context length
      * @param cut the characters truncated to fit the context length
      */
-    record Asked(String text, int[] ids, List<int[]> choices, ChoicePrompt.Fitted fitted, Cut cut) {}
+    record Prompt(String text, int[] ids, List<int[]> choices, ChoicePrompt.Fitted fitted, Truncation cut) {}
 
     /** The number of characters removed from the start of the question and from the end of the longest option. */
-    record Cut(int question, int option) {
-        static final Cut NONE = new Cut(0, 0);
+    record Truncation(int question, int option) {
+        static final Truncation NONE = new Truncation(0, 0);
     }
 
     private final LanguageModel model;
@@ -56,21 +56,25 @@ final class LetterPrompts {
         this.maxTokens = model.spec().maxPositions() - tokenizer.encode(answers.get(0)).length + 1;
         int overheadTokens = task.inChat() ? ids("").length : tokenizer.promptStart().length;
         this.prompt = new ChoicePrompt(
-                task, subject, examples, maxTokens - overheadTokens, text -> tokenizer.encode(mappers.map(text)).length);
+                task, subject, examples, maxTokens - overheadTokens, text -> tokenizer.encode(mappers.map(text))
+                        .length);
     }
 
     /** Builds a question's prompt and truncates it if necessary. */
-    Asked of(ChoiceItem item) throws IOException {
-        Asked untruncated = tokenize(prompt.of(item), Cut.NONE);
+    Prompt of(ChoiceItem item) throws IOException {
+        Prompt untruncated = tokenize(prompt.of(item), Truncation.NONE);
         if (untruncated.ids.length <= maxTokens) {
             return untruncated;
         }
-        int questionCut = LeastCut.of(item.questionLength(), removed -> fits(item.dropQuestionPrefix(removed)));
+        int questionCut = MinTruncation.of(item.questionLength(), removed -> fits(item.dropQuestionPrefix(removed)));
         ChoiceItem rest = item.dropQuestionPrefix(questionCut);
         int longestOption = item.maxOptionLength();
-        int optionCut =
-                fits(rest) ? 0 : LeastCut.of(longestOption, removed -> fits(rest.truncateOptions(longestOption - removed)));
-        return tokenize(prompt.questionOnly(rest.truncateOptions(longestOption - optionCut)), new Cut(questionCut, optionCut));
+        int optionCut = fits(rest)
+                ? 0
+                : MinTruncation.of(longestOption, removed -> fits(rest.truncateOptions(longestOption - removed)));
+        return tokenize(
+                prompt.questionOnly(rest.truncateOptions(longestOption - optionCut)),
+                new Truncation(questionCut, optionCut));
     }
 
     /**
@@ -93,14 +97,16 @@ final class LetterPrompts {
 
     private int[] ids(String text) throws IOException {
         String mapped = mappers.map(text);
-        return task.inChat() ? generator.prompt(WrittenAnswer.conversation(model, mapped)) : tokenizer.encodePrompt(mapped);
+        return task.inChat()
+                ? generator.prompt(ChatAnswers.conversation(model, mapped))
+                : tokenizer.encodePrompt(mapped);
     }
 
-    private Asked tokenize(ChoicePrompt.Fitted fitted, Cut cut) throws IOException {
+    private Prompt tokenize(ChoicePrompt.Fitted fitted, Truncation cut) throws IOException {
         String mapped = mappers.map(fitted.text());
         if (task.style() == Style.LM_EVAL) {
             ContextTokens tokens = ContextTokens.of(mapped, answers, tokenizer);
-            return new Asked(mapped, tokens.context(), tokens.continuations(), fitted, cut);
+            return new Prompt(mapped, tokens.context(), tokens.continuations(), fitted, cut);
         }
         if (letters.isEmpty()) {
             // computed once, because all prompts have the same ending
@@ -111,6 +117,6 @@ final class LetterPrompts {
                     .mapToObj(letter -> new int[] {letter})
                     .toList();
         }
-        return new Asked(mapped, ids(fitted.text()), letters, fitted, cut);
+        return new Prompt(mapped, ids(fitted.text()), letters, fitted, cut);
     }
 }

@@ -2,7 +2,7 @@ package org.steelworks.eval.run;
 
 import java.io.IOException;
 import java.util.Arrays;
-import org.steelworks.eval.inference.TokenText;
+import org.steelworks.eval.inference.Detokenizer;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -41,7 +41,7 @@ final class LetterTokens {
      * space, which most tokenizers merge with the letter.
      */
     static int[] inChat(int[] prompt, Tokenizer tokenizer) throws IOException {
-        if (TokenText.spacePrecedesAnswer(tokenizer, prompt)) {
+        if (Detokenizer.spacePrecedesAnswer(tokenizer, prompt)) {
             return ChoiceItem.LETTERS.stream()
                     .map(letter -> tokenizer.encode(": " + letter))
                     .mapToInt(ids -> ids[ids.length - 1])

@@ -102,13 +102,13 @@ final class PerplexityRun implements LikelihoodRun {
         return line;
     }
 
-    private record Place(ShardSet.Member member, long block) {}
+    private record BlockLocation(ShardSet.Member member, long block) {}
 
-    private Place locate(long sample) {
+    private BlockLocation locate(long sample) {
         long remaining = sample;
         for (ShardSet.Member member : shards.members()) {
             if (remaining < member.entry().blocks()) {
-                return new Place(member, remaining);
+                return new BlockLocation(member, remaining);
             }
             remaining -= member.entry().blocks();
         }
@@ -116,12 +116,13 @@ final class PerplexityRun implements LikelihoodRun {
     }
 
     private int[] block(long sample) throws IOException {
-        Place location = locate(sample);
+        BlockLocation location = locate(sample);
         int[] ids = new int[index.blockLength()];
         location.member().shard().read(location.block(), ids, 0);
         for (int i = 0; i < ids.length; i++) {
             if (ids[i] < 0 || ids[i] >= model.spec().vocabSize()) {
-                throw new InvalidShard(location.member().name() + ", block " + location.block() + ", token " + i + ": id "
+                throw new InvalidShard(location.member().name() + ", block " + location.block() + ", token " + i
+                        + ": id "
                         + ids[i] + " is not in the vocabulary of the model " + model.name() + ", whose vocab_size is "
                         + model.spec().vocabSize() + "; pack the text with the model's tokenizer");
             }

@@ -2,8 +2,8 @@ package org.steelworks.eval.run;
 
 import java.util.Optional;
 import org.steelworks.core.spec.Thinking;
-import org.steelworks.eval.source.ExamFolder;
-import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.source.ChoiceDataset;
+import org.steelworks.eval.task.ChoiceBenchmark;
 import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.reward.ExactMatch;
@@ -56,22 +56,22 @@ public record PromptOptions(
     }
 
     /** Returns the benchmark's letter-likelihood task, or empty if it is evaluated in chat mode. */
-    Optional<LetterTask> byLetters(ChoiceExam benchmark) {
-        if (style == Style.ORIGINAL && !letters && (chat || benchmark != ChoiceExam.CMMLU)) {
+    Optional<LetterTask> byLetters(ChoiceBenchmark benchmark) {
+        if (style == Style.ORIGINAL && !letters && (chat || benchmark != ChoiceBenchmark.CMMLU)) {
             return Optional.empty();
         }
         return Optional.of(LetterTask.of(benchmark, style)
-                .orElseThrow(() ->
-                        new IllegalArgumentException(benchmark.key() + " is scored by letter probabilities in the style "
-                                + Style.LM_EVAL.key() + " only, otherwise in a chat")));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        benchmark.key() + " is scored by letter probabilities in the style " + Style.LM_EVAL.key()
+                                + " only, otherwise in a chat")));
     }
 
     /** Returns the data that the benchmark's folder must contain. */
-    ExamFolder.Wanted requirements(ChoiceExam benchmark, int fewShot) {
+    ChoiceDataset.Requirements requirements(ChoiceBenchmark benchmark, int fewShot) {
         String splitName = split.isEmpty() ? benchmark.split() : split;
         boolean byLetters = byLetters(benchmark).isPresent();
         // CMMLU's default mode accepts missing subjects, for compatibility
-        boolean lenient = benchmark == ChoiceExam.CMMLU && byLetters && style == Style.ORIGINAL;
-        return new ExamFolder.Wanted(splitName, byLetters ? fewShot : 0, partial || lenient);
+        boolean lenient = benchmark == ChoiceBenchmark.CMMLU && byLetters && style == Style.ORIGINAL;
+        return new ChoiceDataset.Requirements(splitName, byLetters ? fewShot : 0, partial || lenient);
     }
 }

@@ -21,7 +21,7 @@ import org.steelworks.eval.sandbox.PythonSandbox;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.InvalidTaskData;
-import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.ChoiceBenchmark;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.answer.ChoiceItem;
@@ -62,11 +62,12 @@ public final class RescoreRun {
         Map<String, List<ObjectNode>> samples = new LinkedHashMap<>();
         Map<String, ObjectNode> settings = new LinkedHashMap<>();
         List<TaskScore> scores = new ArrayList<>();
-        Map<TaskScore, ExamPart> parts = new LinkedHashMap<>();
+        Map<TaskScore, BenchmarkSubject> parts = new LinkedHashMap<>();
         List<String> notes = new ArrayList<>();
         for (Map.Entry<String, JsonNode> task : previous.path("configs").properties()) {
             String name = task.getKey();
-            Optional<ExamPart> part = part(name, task.getValue().path("split").asText());
+            Optional<BenchmarkSubject> part =
+                    part(name, task.getValue().path("split").asText());
             if (part.isEmpty() && !name.equals(Gsm8kRun.NAME) && !name.equals(HumanEvalRun.NAME)) {
                 notes.add(name + " is skipped: "
                         + (name.equals(EvalTask.EXAMPLES.key())
@@ -76,7 +77,7 @@ public final class RescoreRun {
             }
             List<ObjectNode> lines = lines(name);
             grade(name, part, lines);
-            TaskScore score = WrittenAnswer.score(
+            TaskScore score = ChatAnswers.score(
                     name,
                     part.map(subjectPart -> "- " + subjectPart.subject()).orElse(name),
                     lines,
@@ -92,7 +93,7 @@ public final class RescoreRun {
                     + ": holds no task with generated answers, so there is nothing to rescore; steel eval generates"
                     + " answers with --tasks ceval,mmlu,gsm8k,humaneval or --chat");
         }
-        return publish(clock, startMillis, samples, settings, scores, ExamGroups.of(parts), notes);
+        return publish(clock, startMillis, samples, settings, scores, BenchmarkGroups.of(parts), notes);
     }
 
     private ScoreReport publish(
@@ -118,14 +119,14 @@ public final class RescoreRun {
     }
 
     /** Parses the benchmark and subject from a task name. */
-    private static Optional<ExamPart> part(String task, String split) {
-        for (ChoiceExam benchmark : ChoiceExam.values()) {
+    private static Optional<BenchmarkSubject> part(String task, String split) {
+        for (ChoiceBenchmark benchmark : ChoiceBenchmark.values()) {
             String chat = benchmark.key() + "_chat";
             String suffix = split.equals(benchmark.split()) ? "" : "_" + split;
             for (String group : List.of(chat + REASONED + suffix, chat + REASONED, chat + suffix, chat)) {
                 if (task.startsWith(group + "_")) {
-                    return Optional.of(
-                            new ExamPart(benchmark, Style.ORIGINAL, group, split, task.substring(group.length() + 1)));
+                    return Optional.of(new BenchmarkSubject(
+                            benchmark, Style.ORIGINAL, group, split, task.substring(group.length() + 1)));
                 }
             }
         }
@@ -150,21 +151,22 @@ public final class RescoreRun {
         return lines;
     }
 
-    private static void grade(String task, Optional<ExamPart> part, List<ObjectNode> lines) throws IOException {
+    private static void grade(String task, Optional<BenchmarkSubject> part, List<ObjectNode> lines) throws IOException {
         if (task.equals(HumanEvalRun.NAME)) {
             HumanEvalRun.grade(lines, PythonSandbox.open());
             return;
         }
         for (ObjectNode line : lines) {
             if (part.isPresent()) {
-                ExamPart subjectPart = part.get();
+                BenchmarkSubject subjectPart = part.get();
                 JsonNode doc = line.path("doc");
                 List<String> options = ChoiceItem.LETTERS.stream()
                         .map(letter -> doc.path(letter).asText())
                         .toList();
                 int correctIndex = ChoiceItem.LETTERS.indexOf(doc.path("Answer").asText());
                 ChoiceItem item = new ChoiceItem(task, doc.path("Question").asText(), options, correctIndex);
-                ChatExamRun.grade(line, item, subjectPart.benchmark(), subjectPart.group().contains(REASONED));
+                ChatChoiceRun.grade(
+                        line, item, subjectPart.benchmark(), subjectPart.group().contains(REASONED));
             } else {
                 Gsm8kRun.grade(line);
             }

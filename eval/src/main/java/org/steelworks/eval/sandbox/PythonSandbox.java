@@ -118,7 +118,8 @@ public final class PythonSandbox {
         }
         arguments.addAll(
                 List.of("--ro-bind", PYTHON.toString(), PYTHON.toString(), "--dev-bind", "/dev/null", "/dev/null"));
-        arguments.addAll(List.of("--size", Long.toString(MAX_DISK_BYTES), "--tmpfs", "/tmp", "--chdir", "/tmp", "--remount-ro", "/"));
+        arguments.addAll(List.of(
+                "--size", Long.toString(MAX_DISK_BYTES), "--tmpfs", "/tmp", "--chdir", "/tmp", "--remount-ro", "/"));
         arguments.addAll(List.of(
                 "--",
                 PYTHON.toString(),

@@ -8,14 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.data.read.input.DatasetFolder;
-import org.steelworks.data.read.input.PassedOver;
 import org.steelworks.data.read.input.RowFile;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.Split;
 import org.steelworks.data.read.sheet.TableLayout;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /** Finds and reads benchmark files with the general data readers. A bad row is an error and is never skipped. */
 final class BenchmarkRows {
@@ -23,7 +23,7 @@ final class BenchmarkRows {
     record Row(String where, JsonNode fields) {
         /** Returns a field by its normalized name, or empty if it is missing. */
         String text(String name) {
-            JsonNode value = PlainKeys.of(fields).first(List.of(name));
+            JsonNode value = NormalizedKeys.of(fields).first(List.of(name));
             return value == null ? "" : value.asText();
         }
     }
@@ -36,7 +36,7 @@ final class BenchmarkRows {
                 names -> (int) columns.stream().filter(names::contains).count(), List.of(), true);
     }
 
-    static List<Row> read(List<Path> files, TableLayout layout, PassedOver notes) throws IOException {
+    static List<Row> read(List<Path> files, TableLayout layout, SkippedFiles notes) throws IOException {
         List<Row> rows = new ArrayList<>();
         for (Path path : files) {
             try {
@@ -60,13 +60,13 @@ final class BenchmarkRows {
      * Finds the authors' published file, optionally gzipped, or else the split in the hub's layout. Returns an empty
      * list if neither exists.
      */
-    static List<Path> find(Path published, String config, String split, PassedOver notes) throws IOException {
+    static List<Path> find(Path published, String config, String split, SkippedFiles notes) throws IOException {
         List<Path> files = plainOrGzipped(published);
         return files.isEmpty() ? ofSplit(published.resolveSibling(""), config, split, notes) : files;
     }
 
     /** Like {@link #find}, but does not search the hub's subfolders. */
-    static List<Path> findInFolder(Path published, String split, PassedOver notes) throws IOException {
+    static List<Path> findInFolder(Path published, String split, SkippedFiles notes) throws IOException {
         List<Path> files = plainOrGzipped(published);
         return files.isEmpty() ? ofSplit(published.resolveSibling(""), split, notes) : files;
     }
@@ -82,12 +82,12 @@ final class BenchmarkRows {
      * The files of a split directly in a folder, or in a subfolder named after the split. Only the first by name
      * and its other shards are taken, so that a copy or a variant does not double the questions.
      */
-    static List<Path> ofSplit(Path folder, String split, PassedOver notes) throws IOException {
+    static List<Path> ofSplit(Path folder, String split, SkippedFiles notes) throws IOException {
         if (!Files.isDirectory(folder)) {
             return List.of();
         }
         List<String> names = split.matches("val|validation") ? List.of("val", "valid", "validation") : List.of(split);
-        List<Path> found = DatasetFolder.dataFiles(folder, 2, new PassedOver()).stream()
+        List<Path> found = DatasetFolder.dataFiles(folder, 2, new SkippedFiles()).stream()
                 .filter(file -> {
                     Path relative = folder.relativize(file);
                     String first = relative.getName(0).toString();
@@ -113,7 +113,7 @@ final class BenchmarkRows {
     }
 
     /** The split in the subfolder that the hub uses for this data set, or in {@code data}, or in the folder itself. */
-    static List<Path> ofSplit(Path folder, String config, String split, PassedOver notes) throws IOException {
+    static List<Path> ofSplit(Path folder, String config, String split, SkippedFiles notes) throws IOException {
         for (Path candidate : List.of(folder.resolve(config), folder.resolve("data"), folder)) {
             List<Path> files = ofSplit(candidate, split, notes);
             if (!files.isEmpty()) {

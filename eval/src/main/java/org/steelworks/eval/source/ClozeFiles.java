@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.Split;
 import org.steelworks.eval.task.ClozeBenchmark;
 import org.steelworks.eval.task.ClozeQuestion;
@@ -25,7 +25,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
      *
      * @param split the split to read, or empty for the default
      */
-    public static ClozeFiles read(ClozeBenchmark benchmark, Path folder, String split, int fewShot, PassedOver notes)
+    public static ClozeFiles read(ClozeBenchmark benchmark, Path folder, String split, int fewShot, SkippedFiles notes)
             throws IOException {
         String splitName = split.isEmpty() ? benchmark.split() : split.replaceFirst("^(dev|valid|validation)$", "val");
         if (!List.of("val", "test").contains(splitName)) {
@@ -45,7 +45,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
         return new ClozeFiles(files.get(0), splitName, questions(benchmark, files, notes), pool);
     }
 
-    private static List<Path> files(ClozeBenchmark benchmark, Path folder, String split, PassedOver notes)
+    private static List<Path> files(ClozeBenchmark benchmark, Path folder, String split, SkippedFiles notes)
             throws IOException {
         String published = published(benchmark, split);
         for (Path candidate : candidateFolders(benchmark, folder)) {
@@ -109,7 +109,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
                 .toList();
     }
 
-    private static List<ClozeQuestion> questions(ClozeBenchmark benchmark, List<Path> files, PassedOver notes)
+    private static List<ClozeQuestion> questions(ClozeBenchmark benchmark, List<Path> files, SkippedFiles notes)
             throws IOException {
         List<BenchmarkRows.Row> rows = BenchmarkRows.read(files, BenchmarkRows.layout(ClozeRow.COLUMNS), notes);
         if (rows.isEmpty()) {
@@ -133,7 +133,8 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
     private static List<String> labels(Path questions, int count) throws IOException {
         String name = questions.getFileName().toString();
         Path file = questions.resolveSibling(name.substring(
-                        0, name.length() - BenchmarkRows.extension(questions).length()) + "-labels.lst");
+                        0, name.length() - BenchmarkRows.extension(questions).length())
+                + "-labels.lst");
         if (!Files.isRegularFile(file)) {
             return List.of();
         }

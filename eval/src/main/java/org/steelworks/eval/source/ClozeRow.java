@@ -7,7 +7,7 @@ import java.util.List;
 import org.steelworks.data.finetune.row.CellLiteral;
 import org.steelworks.eval.task.ClozeBenchmark;
 import org.steelworks.eval.task.ClozeQuestion;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /** Converts a row to a question. Accepts both the benchmark's published layout and the hub's. */
 record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
@@ -62,7 +62,7 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
 
     /** AI2 publishes a question with a stem and a list of options. The hub has a list of texts and a list of labels. */
     private ClozeQuestion labelled() throws InvalidTaskData {
-        PlainKeys keys = PlainKeys.of(row.fields());
+        NormalizedKeys keys = NormalizedKeys.of(row.fields());
         String name = keys.hasAny(List.of("question_stem")) ? "question_stem" : "question";
         boolean published =
                 !keys.hasAny(List.of("choices")) && nested(field(name)).has("stem");
@@ -131,7 +131,7 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
     }
 
     private JsonNode field(String name) throws InvalidTaskData {
-        JsonNode value = PlainKeys.of(row.fields()).first(List.of(name));
+        JsonNode value = NormalizedKeys.of(row.fields()).first(List.of(name));
         if (value == null) {
             throw invalid("it has no field " + name);
         }

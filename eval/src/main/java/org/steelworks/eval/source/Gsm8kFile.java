@@ -9,10 +9,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.steelworks.data.read.input.PassedOver;
 import org.steelworks.data.read.input.ShownName;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.task.answer.NumberAnswer;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /** The files of GSM8K: rows with a question, and an answer whose last line is its number. */
 public final class Gsm8kFile {
@@ -34,12 +34,12 @@ public final class Gsm8kFile {
      *
      * @param notes receives notes about skipped data
      */
-    public static List<Problem> problems(Path folder, PassedOver notes) throws IOException {
+    public static List<Problem> problems(Path folder, SkippedFiles notes) throws IOException {
         return read(files(folder, "test", notes), notes);
     }
 
     /** Returns the first {@code count} problems of the train split as few-shot examples. */
-    public static List<Problem> examples(Path folder, int count, PassedOver notes) throws IOException {
+    public static List<Problem> examples(Path folder, int count, SkippedFiles notes) throws IOException {
         if (count == 0) {
             return List.of();
         }
@@ -52,7 +52,7 @@ public final class Gsm8kFile {
         return all.subList(0, count);
     }
 
-    private static List<Path> files(Path folder, String split, PassedOver notes) throws IOException {
+    private static List<Path> files(Path folder, String split, SkippedFiles notes) throws IOException {
         Path published = folder.resolve(split + ".jsonl");
         List<Path> files = BenchmarkRows.find(published, "main", split, notes);
         if (files.isEmpty()) {
@@ -64,7 +64,7 @@ public final class Gsm8kFile {
         return files;
     }
 
-    private static List<Problem> read(List<Path> files, PassedOver notes) throws IOException {
+    private static List<Problem> read(List<Path> files, SkippedFiles notes) throws IOException {
         List<Problem> problems = new ArrayList<>();
         Set<String> seen = new HashSet<>(List.of("question", "answer"));
         for (BenchmarkRows.Row row :
@@ -76,7 +76,7 @@ public final class Gsm8kFile {
             }
             problems.add(problem);
             for (Map.Entry<String, JsonNode> field : row.fields().properties()) {
-                if (BenchmarkRows.hasText(field.getValue()) && seen.add(PlainKeys.normalize(field.getKey()))) {
+                if (BenchmarkRows.hasText(field.getValue()) && seen.add(NormalizedKeys.normalize(field.getKey()))) {
                     notes.addPart(files.get(0), "the column " + ShownName.of(field.getKey()) + " is not used");
                 }
             }

@@ -5,7 +5,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.task.CodeProblem;
 
 /** Reads HumanEval, whose rows contain a function signature, a reference solution and a test. */
@@ -21,7 +21,7 @@ public final class HumanEvalFile {
      *
      * @param notes receives notes about skipped data
      */
-    public static List<CodeProblem> problems(Path folder, PassedOver notes) throws IOException {
+    public static List<CodeProblem> problems(Path folder, SkippedFiles notes) throws IOException {
         List<Path> files = BenchmarkRows.find(folder.resolve(NAME), "openai_humaneval", "test", notes);
         if (files.isEmpty()) {
             throw new NoSuchFileException(folder.resolve(NAME)

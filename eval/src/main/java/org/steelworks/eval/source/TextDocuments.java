@@ -10,11 +10,11 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.input.FolderFiles;
 import org.steelworks.data.read.input.FormatScan;
 import org.steelworks.data.read.input.NameRule;
-import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
 import org.steelworks.data.read.record.RawRecord;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
@@ -30,7 +30,7 @@ public record TextDocuments(List<String> texts, long available) {
     private static final int MAX_RECORD_BYTES = 16 << 20;
 
     /** @param limit the maximum number of documents to keep */
-    public static TextDocuments read(Path path, long limit, PassedOver notes) throws IOException {
+    public static TextDocuments read(Path path, long limit, SkippedFiles notes) throws IOException {
         List<String> texts = new ArrayList<>();
         long available = 0;
         for (Path file : FolderFiles.of(path, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED), notes)) {
@@ -43,9 +43,9 @@ public record TextDocuments(List<String> texts, long available) {
         return new TextDocuments(texts, available);
     }
 
-    private static long read(Path file, long limit, List<String> texts, PassedOver notes) throws IOException {
+    private static long read(Path file, long limit, List<String> texts, SkippedFiles notes) throws IOException {
         String name = file.getFileName().toString();
-        FormatScan.Found detected;
+        FormatScan.Detection detected;
         try {
             detected = new FormatScan(name, file, TextField.TEXT, TextFiles.DEFAULT, MAX_RECORD_BYTES).found();
         } catch (FormatScan.NotRead e) {
@@ -53,7 +53,8 @@ public record TextDocuments(List<String> texts, long available) {
             return 0;
         }
         RawParser parser = detected.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
-        Reading reading = Reading.whole(MAX_RECORD_BYTES, ReadingRules.CORRECTED).withEncoding(detected.encoding());
+        ReadOptions reading =
+                ReadOptions.whole(MAX_RECORD_BYTES, ReadingRules.CORRECTED).withEncoding(detected.encoding());
         long count = 0;
         try (RecordSource records = OpenRecords.open(
                         file, name, detected.container(), detected.format().columns(TextField.TEXT), reading)

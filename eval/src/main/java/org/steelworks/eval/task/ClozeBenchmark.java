@@ -32,7 +32,9 @@ public enum ClozeBenchmark {
     }
 
     public static Optional<ClozeBenchmark> of(EvalTask task) {
-        return Arrays.stream(values()).filter(benchmark -> benchmark.task == task).findFirst();
+        return Arrays.stream(values())
+                .filter(benchmark -> benchmark.task == task)
+                .findFirst();
     }
 
     public String key() {
@@ -101,8 +103,9 @@ public enum ClozeBenchmark {
                             .limit(count)
                             .toList();
             if (drawn.size() < count) {
-                List<ClozeQuestion> others =
-                        pool.stream().filter(candidate -> !candidate.equals(question)).toList();
+                List<ClozeQuestion> others = pool.stream()
+                        .filter(candidate -> !candidate.equals(question))
+                        .toList();
                 drawn = Arrays.stream(random.sample(others.size(), count))
                         .mapToObj(others::get)
                         .toList();

@@ -11,17 +11,17 @@ import org.steelworks.text.PythonText;
  * question. Prompts, names and versions match Steel-LLM's evaluation and lm-eval 0.4.13.
  */
 public enum LetterTask {
-    CMMLU(ChoiceExam.CMMLU, Style.ORIGINAL, "cmmlu", "1.0", new Wording(Wording.CMMLU, "题目：", "答案是：", "")),
-    CEVAL(ChoiceExam.CEVAL, Style.ORIGINAL, "ceval", "1.0", new Wording("", "以下是一道单项选择题，请直接给出答案。", "答案：", "")),
-    CMMLU_LM_EVAL(ChoiceExam.CMMLU, Style.LM_EVAL, "cmmlu", "1.0", new Wording(Wording.CMMLU, "", "答案：", " ")),
+    CMMLU(ChoiceBenchmark.CMMLU, Style.ORIGINAL, "cmmlu", "1.0", new Wording(Wording.CMMLU, "题目：", "答案是：", "")),
+    CEVAL(ChoiceBenchmark.CEVAL, Style.ORIGINAL, "ceval", "1.0", new Wording("", "以下是一道单项选择题，请直接给出答案。", "答案：", "")),
+    CMMLU_LM_EVAL(ChoiceBenchmark.CMMLU, Style.LM_EVAL, "cmmlu", "1.0", new Wording(Wording.CMMLU, "", "答案：", " ")),
     CEVAL_LM_EVAL(
-            ChoiceExam.CEVAL,
+            ChoiceBenchmark.CEVAL,
             Style.LM_EVAL,
             "ceval-valid",
             "2.0",
             new Wording("以下是中国关于%s的单项选择题，请选出其中的正确答案。\n\n", "", "答案：", " ")),
     MMLU_LM_EVAL(
-            ChoiceExam.MMLU,
+            ChoiceBenchmark.MMLU,
             Style.LM_EVAL,
             "mmlu",
             "1.0",
@@ -40,13 +40,13 @@ public enum LetterTask {
         static final String CMMLU = "以下是关于%s的单项选择题，请直接给出正确答案的选项。\n\n";
     }
 
-    private final ChoiceExam benchmark;
+    private final ChoiceBenchmark benchmark;
     private final Style style;
     private final String key;
     private final String version;
     private final Wording wording;
 
-    LetterTask(ChoiceExam benchmark, Style style, String key, String version, Wording wording) {
+    LetterTask(ChoiceBenchmark benchmark, Style style, String key, String version, Wording wording) {
         this.benchmark = benchmark;
         this.style = style;
         this.key = key;
@@ -55,7 +55,7 @@ public enum LetterTask {
     }
 
     /** Returns the benchmark's letter-likelihood task in the given style, or empty if the style has none. */
-    public static Optional<LetterTask> of(ChoiceExam benchmark, Style style) {
+    public static Optional<LetterTask> of(ChoiceBenchmark benchmark, Style style) {
         return Arrays.stream(values())
                 .filter(task -> task.benchmark == benchmark && task.style == style)
                 .findFirst();

@@ -80,14 +80,16 @@ class ComparisonTest {
         assertThat(benchmark.first()).isEqualTo(0.8);
         assertThat(benchmark.second()).isEqualTo(0.4);
         assertThat(benchmark.tally()).isEqualTo(new Tally(1, 2, 1, 0));
-        assertThat(benchmark.differences()).extracting(Difference::text).containsExactly("subjects exam_old / exam_new");
+        assertThat(benchmark.differences())
+                .extracting(Difference::text)
+                .containsExactly("subjects exam_old / exam_new");
         assertThat(comparison.remarks())
                 .map(Object::toString)
                 .containsExactly(
                         "left out, because only the first evaluation has them: exam_old",
                         "left out, because only the second evaluation has them: exam_new");
-        assertThat(comparison.pairs("exam", Shown.ALL)).hasSize(4);
-        assertThat(comparison.pairs("exam_law", Shown.ALL)).hasSize(2);
+        assertThat(comparison.pairs("exam", OutcomeFilter.ALL)).hasSize(4);
+        assertThat(comparison.pairs("exam_law", OutcomeFilter.ALL)).hasSize(2);
     }
 
     @Test
@@ -113,13 +115,13 @@ class ComparisonTest {
         second.task("exam", ZERO_SHOT, "AbCd");
         Comparison comparison = compare();
 
-        assertThat(outcomes(comparison, Shown.ALL))
+        assertThat(outcomes(comparison, OutcomeFilter.ALL))
                 .containsExactly(Outcome.FIRST, Outcome.SECOND, Outcome.BOTH, Outcome.NEITHER);
-        assertThat(outcomes(comparison, Shown.DIFFER)).containsExactly(Outcome.FIRST, Outcome.SECOND);
-        assertThat(outcomes(comparison, Shown.FIRST)).containsExactly(Outcome.FIRST);
-        assertThat(outcomes(comparison, Shown.SECOND)).containsExactly(Outcome.SECOND);
-        assertThat(outcomes(comparison, Shown.NEITHER)).containsExactly(Outcome.NEITHER);
-        assertThat(comparison.read(comparison.pairs("", Shown.SECOND)))
+        assertThat(outcomes(comparison, OutcomeFilter.DIFFER)).containsExactly(Outcome.FIRST, Outcome.SECOND);
+        assertThat(outcomes(comparison, OutcomeFilter.FIRST)).containsExactly(Outcome.FIRST);
+        assertThat(outcomes(comparison, OutcomeFilter.SECOND)).containsExactly(Outcome.SECOND);
+        assertThat(outcomes(comparison, OutcomeFilter.NEITHER)).containsExactly(Outcome.NEITHER);
+        assertThat(comparison.read(comparison.pairs("", OutcomeFilter.SECOND)))
                 .containsExactly(new Question(
                         "exam",
                         Outcome.SECOND,
@@ -130,7 +132,7 @@ class ComparisonTest {
                         new Question.Answer("A", "only letter", false, "我选 A。")));
     }
 
-    private static List<Outcome> outcomes(Comparison comparison, Shown shown) {
+    private static List<Outcome> outcomes(Comparison comparison, OutcomeFilter shown) {
         return comparison.pairs("", shown).stream().map(Pair::outcome).toList();
     }
 

@@ -25,7 +25,7 @@ import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
-import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.tokens.InvalidTokenizer;
@@ -177,8 +177,8 @@ class ChatPromptTest {
         ChatRequest request = roundTrip("k");
 
         assertThat(tokenizer.decode(prompt(qwen).ids(request), false))
-                .isEqualTo(OwnTemplate.of(qwen, Map.of())
-                        .write(request, true, OwnTemplate.FIXED_DATE)
+                .isEqualTo(ModelTemplate.of(qwen, Map.of())
+                        .write(request, true, ModelTemplate.FIXED_DATE)
                         .toString());
     }
 

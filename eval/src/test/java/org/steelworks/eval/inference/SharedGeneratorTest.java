@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Timeout;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.gpu.generate.WritingListener;
 
 @Timeout(60)
 class SharedGeneratorTest {
@@ -28,14 +28,14 @@ class SharedGeneratorTest {
     private static final Generator.Request REQUEST = new Generator.Request(4, Sampling.GREEDY, Set.of());
 
     /** A listener that throws from {@code onFailure}, like one whose client has disconnected. */
-    private record Gone(CompletableFuture<String> outcome) implements WritingListener {
+    private record ThrowingListener(CompletableFuture<String> outcome) implements GenerationListener {
         @Override
         public boolean onToken(Completion.Token token) {
             return true;
         }
 
         @Override
-        public void onEnd(Completion.End end) {
+        public void onEnd(Completion.FinishReason end) {
             outcome.complete("end");
         }
 
@@ -51,11 +51,11 @@ class SharedGeneratorTest {
         try (LanguageModel model = LanguageModel.untrained(SPEC, 1, null, ModelDevice.cpu(1));
                 SharedGenerator shared = model.share(new SharedGenerator.Limits(2, 8, Long.MAX_VALUE, 0))) {
             CompletableFuture<String> cancelled = new CompletableFuture<>();
-            shared.begin(new int[] {1, 2}, REQUEST, new Gone(cancelled), () -> true);
+            shared.begin(new int[] {1, 2}, REQUEST, new ThrowingListener(cancelled), () -> true);
             assertThat(cancelled.get(20, TimeUnit.SECONDS)).isEqualTo("failure");
 
             CompletableFuture<String> next = new CompletableFuture<>();
-            shared.begin(new int[] {1, 2}, REQUEST, new Gone(next), () -> false);
+            shared.begin(new int[] {1, 2}, REQUEST, new ThrowingListener(next), () -> false);
             assertThat(next.get(20, TimeUnit.SECONDS)).isEqualTo("end");
         }
     }

@@ -50,13 +50,13 @@ class TextGeneratorTest {
                 .path("raw_raw");
         TextGenerator.Settings settings = new TextGenerator.Settings(32, Sampling.GREEDY, Set.of());
         for (int prompt = 0; prompt < 3; prompt++) {
-            TextGenerator.Written result =
+            TextGenerator.Result result =
                     new TextGenerator(model).write(goldenPrompt(prompt), settings, piece -> {}, () -> false);
 
             List<Integer> expected = new ArrayList<>();
             greedy.get(prompt).path("greedy_kv_cache").forEach(id -> expected.add(id.asInt()));
             assertThat(result.ids()).isEqualTo(expected);
-            assertThat(result.end()).isEqualTo(Completion.End.LENGTH);
+            assertThat(result.end()).isEqualTo(Completion.FinishReason.LENGTH);
         }
     }
 
@@ -65,8 +65,7 @@ class TextGeneratorTest {
         StringBuilder pieces = new StringBuilder();
         TextGenerator.Settings settings = new TextGenerator.Settings(60, new Sampling(1, 0, 1, 1, 5), Set.of());
 
-        TextGenerator.Written result =
-                new TextGenerator(model).complete("hello", settings, pieces::append, () -> false);
+        TextGenerator.Result result = new TextGenerator(model).complete("hello", settings, pieces::append, () -> false);
 
         assertThat(result.promptIds()).containsExactly(258, 111);
         assertThat(result.ids()).hasSize(60);
@@ -99,7 +98,7 @@ class TextGeneratorTest {
         TextGenerator.Settings settings = new TextGenerator.Settings(1, Sampling.GREEDY, Set.of());
         TextGenerator generator = new TextGenerator(model);
 
-        TextGenerator.Written result =
+        TextGenerator.Result result =
                 generator.answer(List.of(new ChatMessage("user", "hi")), settings, piece -> {}, () -> false);
 
         String prompt = "<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n<|im_start|>user\nhi<|im_end|>\n"
@@ -131,18 +130,23 @@ class TextGeneratorTest {
                         + "{% endif %}{{ '<|im_start|>' + m.role + '\\n' + m.content + '<|im_end|>\\n' }}{% endfor %}"
                         + "{{ '<|im_start|>assistant\\n' }}");
         try (LanguageModel customModel = LanguageModel.load(customFolder, null, ModelDevice.cpu(1))) {
-            assertThat(customModel.tokenizer().decode(ints(answer(customModel, "hi").promptIds()), false))
+            assertThat(customModel
+                            .tokenizer()
+                            .decode(ints(answer(customModel, "hi").promptIds()), false))
                     .isEqualTo(
                             "<|im_start|>system\nMoo.<|im_end|>\n<|im_start|>user\nhi<|im_end|>\n<|im_start|>assistant\n");
 
             Files.writeString(
-                    customFolder.resolve("chat_template.jinja"), "{% for m in messages %}[{{ m.content }}]{% endfor %}");
-            assertThat(customModel.tokenizer().decode(ints(answer(customModel, "hi").promptIds()), false))
+                    customFolder.resolve("chat_template.jinja"),
+                    "{% for m in messages %}[{{ m.content }}]{% endfor %}");
+            assertThat(customModel
+                            .tokenizer()
+                            .decode(ints(answer(customModel, "hi").promptIds()), false))
                     .isEqualTo("[hi]");
         }
     }
 
-    private static TextGenerator.Written answer(LanguageModel model, String message) throws IOException {
+    private static TextGenerator.Result answer(LanguageModel model, String message) throws IOException {
         TextGenerator.Settings settings = new TextGenerator.Settings(1, Sampling.GREEDY, Set.of());
         return new TextGenerator(model)
                 .answer(List.of(new ChatMessage("user", message)), settings, piece -> {}, () -> false);

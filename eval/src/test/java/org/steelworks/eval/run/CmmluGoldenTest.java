@@ -19,7 +19,7 @@ import org.steelworks.eval.inference.ContinuationScores;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.score.Likelihood;
-import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.ChoiceBenchmark;
 import org.steelworks.eval.task.ChoicePrompt;
 import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.answer.ChoiceItem;
@@ -82,7 +82,7 @@ class CmmluGoldenTest {
                 }
                 ChoicePrompt prompt = new ChoicePrompt(
                         LetterTask.CMMLU,
-                        ChoiceExam.CMMLU.nameOf(expected.path("subject").asText()),
+                        ChoiceBenchmark.CMMLU.nameOf(expected.path("subject").asText()),
                         examples.subList(0, expected.path("shots").asInt()),
                         expected.path("max_length").asInt(),
                         piece -> tokenizer.encode(piece).length);

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.eval.fixture.TinyExam;
+import org.steelworks.eval.fixture.TinyBenchmark;
 import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.score.ScoreReport;
@@ -40,7 +40,7 @@ class EvalRunTest {
     @BeforeEach
     void prepare() throws IOException {
         Path model = TinyModel.write(folder.resolve("model"));
-        Path benchmark = TinyExam.write(folder.resolve("data/cmmlu"));
+        Path benchmark = TinyBenchmark.write(folder.resolve("data/cmmlu"));
         spec = EvalSpec.of(model, List.of(EvalTask.CMMLU), benchmark.getParent(), folder.resolve("out"))
                 .withPromptOptions(new PromptOptions(false, false, true));
     }
@@ -217,7 +217,10 @@ class EvalRunTest {
 
         ScoreReport withDataMappers = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
 
-        assertThat(lines(withDataMappers.samples().get(0)).get(0).path("arguments").toString())
+        assertThat(lines(withDataMappers.samples().get(0))
+                        .get(0)
+                        .path("arguments")
+                        .toString())
                 .contains("答案是:");
         assertThat(withDataMappers.notes()).singleElement().asString().contains("punctuation_normalization_mapper");
         ScoreReport plain = EvalRun.run(spec.withPromptMappers(List.of()), EvalListener.NONE, () -> false, NOON);

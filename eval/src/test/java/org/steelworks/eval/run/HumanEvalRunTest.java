@@ -119,7 +119,8 @@ class HumanEvalRunTest {
         Files.writeString(benchmarks.resolve("test.jsonl"), "{\"question\":\"2 + 2?\",\"answer\":\"#### 4\"}\n");
         Files.createDirectories(benchmarks.resolve("ceval/val"));
         Files.writeString(
-                benchmarks.resolve("ceval/val/law_val.csv"), "id,question,A,B,C,D,answer\n0,水,1,2,3,4,C\n1,木,1,2,3,4,A\n");
+                benchmarks.resolve("ceval/val/law_val.csv"),
+                "id,question,A,B,C,D,answer\n0,水,1,2,3,4,C\n1,木,1,2,3,4,A\n");
         Files.createDirectories(benchmarks.resolve("cmmlu/test"));
         Files.writeString(benchmarks.resolve("cmmlu/test/arts.csv"), ",Question,A,B,C,D,Answer\n0,火,1,2,3,4,B\n");
         ScoreReport first = evaluate(EvalTask.HUMANEVAL, EvalTask.GSM8K, EvalTask.CEVAL, EvalTask.CMMLU);

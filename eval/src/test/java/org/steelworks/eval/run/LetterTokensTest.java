@@ -54,7 +54,8 @@ class LetterTokensTest {
         try (Tokenizer tokenizer = spaced("\u2581D")) {
             assertThat(LetterTokens.inChat(tokenizer.encode("User: x\n\nAssistant:"), tokenizer))
                     .containsExactly(A + 5, A + 6, A + 7, A + 8);
-            assertThat(LetterTokens.inChat(tokenizer.encode("assistant\n"), tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
+            assertThat(LetterTokens.inChat(tokenizer.encode("assistant\n"), tokenizer))
+                    .containsExactly(A, A + 1, A + 2, A + 3);
         }
     }
 

@@ -169,8 +169,8 @@ class PythonSandboxTest {
         String catching = "while True:\n    try:\n        while True: pass\n    except BaseException: pass";
         String ignoresAlarm = "import signal, time\nsignal.signal(signal.SIGALRM, signal.SIG_IGN)\ntime.sleep(1000)";
 
-        List<Verdict> verdicts =
-                sandbox.run(List.of("while True: print('x' * 1000)", "import time\ntime.sleep(1000)", catching, ignoresAlarm));
+        List<Verdict> verdicts = sandbox.run(
+                List.of("while True: print('x' * 1000)", "import time\ntime.sleep(1000)", catching, ignoresAlarm));
 
         assertThat(verdicts)
                 .extracting(Verdict::text)

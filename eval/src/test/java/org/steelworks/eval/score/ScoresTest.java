@@ -40,7 +40,9 @@ class ScoresTest {
 
     @Test
     void hugeLogitsDoNotOverflow() {
-        assertThat(Likelihood.CERTAIN.append(new float[] {3e38f, -3e38f, 0, 0}, 0).logProb())
+        assertThat(Likelihood.CERTAIN
+                        .append(new float[] {3e38f, -3e38f, 0, 0}, 0)
+                        .logProb())
                 .isZero();
     }
 

@@ -45,7 +45,8 @@ class ChoicePromptTest {
     @Test
     void shouldDropTheHeaderIfTheQuestionDoesNotFit() {
         assertThat(prompt((HEADER + QUESTION_TEXT).length())).isEqualTo(HEADER + QUESTION_TEXT);
-        assertThat(fitted((HEADER + QUESTION_TEXT).length() - 1, SHORT)).isEqualTo(new ChoicePrompt.Fitted(QUESTION_TEXT, 1, true));
+        assertThat(fitted((HEADER + QUESTION_TEXT).length() - 1, SHORT))
+                .isEqualTo(new ChoicePrompt.Fitted(QUESTION_TEXT, 1, true));
     }
 
     @Test

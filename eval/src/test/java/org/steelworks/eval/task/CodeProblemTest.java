@@ -49,7 +49,8 @@ class CodeProblemTest {
                     .lines()
                     .toList()) {
                 JsonNode testCase = json.readTree(line);
-                assertThat(CodeAnswer.of(testCase.path("response").asText(), "grow").answer())
+                assertThat(CodeAnswer.of(testCase.path("response").asText(), "grow")
+                                .answer())
                         .as(line)
                         .isEqualTo(testCase.path("code").asText());
                 cases++;

@@ -25,7 +25,7 @@ class LetterTaskTest {
         "MMLU, high_school_physics,"
                 + " The following are multiple choice questions (with answers) about high school physics., Answer:"
     })
-    void shouldMatchLmEvalPrompts(ChoiceExam benchmark, String subject, String header, String cue) {
+    void shouldMatchLmEvalPrompts(ChoiceBenchmark benchmark, String subject, String header, String cue) {
         LetterTask task = LetterTask.of(benchmark, Style.LM_EVAL).orElseThrow();
         assertThat(prompt(task, benchmark.nameOf(subject)))
                 .isEqualTo(header + "\n\n" + EXAMPLE_TEXT + cue + " A\n\n" + QUESTION_TEXT + cue);
@@ -53,16 +53,16 @@ class LetterTaskTest {
 
     @Test
     void shouldListEachBenchmarksSubjects() {
-        assertThat(ChoiceExam.CMMLU.subjects()).hasSize(67);
-        assertThat(ChoiceExam.CEVAL.subjects()).hasSize(52);
-        assertThat(ChoiceExam.MMLU.subjects()).hasSize(57);
-        assertThat(sizes(ChoiceExam.CMMLU)).containsExactly(17L, 13L, 22L, 15L, 15L);
-        assertThat(sizes(ChoiceExam.CEVAL)).containsExactly(20L, 10L, 11L, 11L, 8L);
-        assertThat(sizes(ChoiceExam.MMLU)).containsExactly(19L, 13L, 12L, 13L);
-        assertThat(ChoiceExam.CMMLU.nameOf("home_alchemy")).isEqualTo("home alchemy");
+        assertThat(ChoiceBenchmark.CMMLU.subjects()).hasSize(67);
+        assertThat(ChoiceBenchmark.CEVAL.subjects()).hasSize(52);
+        assertThat(ChoiceBenchmark.MMLU.subjects()).hasSize(57);
+        assertThat(sizes(ChoiceBenchmark.CMMLU)).containsExactly(17L, 13L, 22L, 15L, 15L);
+        assertThat(sizes(ChoiceBenchmark.CEVAL)).containsExactly(20L, 10L, 11L, 11L, 8L);
+        assertThat(sizes(ChoiceBenchmark.MMLU)).containsExactly(19L, 13L, 12L, 13L);
+        assertThat(ChoiceBenchmark.CMMLU.nameOf("home_alchemy")).isEqualTo("home alchemy");
     }
 
-    private static List<Long> sizes(ChoiceExam benchmark) {
+    private static List<Long> sizes(ChoiceBenchmark benchmark) {
         return benchmark.categories().stream()
                 .map(category -> benchmark.subjects().stream()
                         .filter(subject -> benchmark.categoriesOf(subject).contains(category))

@@ -20,13 +20,13 @@ public final class BatchGenerator<S> implements AutoCloseable {
     /** A round prefills prompts until it has computed this many tokens. */
     private static final int PREFILL_TOKENS = 64;
 
-    private record Open<S>(S sequence, DecodeState text) {}
+    private record Active<S>(S sequence, DecodeState text) {}
 
     private final Decoder<S> decoder;
     private final ModelSpec spec;
     private final int rows;
-    private final Deque<Open<S>> prefilling = new ArrayDeque<>();
-    private final Deque<Open<S>> decoding = new ArrayDeque<>();
+    private final Deque<Active<S>> prefilling = new ArrayDeque<>();
+    private final Deque<Active<S>> decoding = new ArrayDeque<>();
 
     /** @param rows the batch size of a decoding step */
     public BatchGenerator(Decoder<S> decoder, int rows) {
@@ -52,15 +52,17 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     /** Adds a sequence. Call {@link #advance} to generate it. */
-    public void begin(int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
+    public void begin(int[] prompt, Generator.Request request, GenerationListener listener, BooleanSupplier cancelled) {
         if (prompt.length == 0 || prompt.length > spec.maxPositions()) {
             throw new IllegalArgumentException("a prompt of " + prompt.length + " tokens must have 1 .. "
                     + spec.maxPositions() + ", the model's " + spec.maxPositionsKey());
         }
         int maxNewTokens = request.maxNewTokens();
-        DecodeState state = new DecodeState(newTokenLimit(spec, prompt.length, maxNewTokens), prompt, request, listener, cancelled);
-        prefilling.add(new Open<>(
-                decoder.open(prompt, capacity(spec, prompt.length, maxNewTokens), request.promptAlternatives()), state));
+        DecodeState state =
+                new DecodeState(newTokenLimit(spec, prompt.length, maxNewTokens), prompt, request, listener, cancelled);
+        prefilling.add(new Active<>(
+                decoder.open(prompt, capacity(spec, prompt.length, maxNewTokens), request.promptAlternatives()),
+                state));
     }
 
     /** The number of unfinished sequences. */
@@ -71,12 +73,12 @@ public final class BatchGenerator<S> implements AutoCloseable {
     /** Runs one round of prefill and decoding. */
     public void advance() {
         for (int tokens = 0; tokens < PREFILL_TOKENS && !prefilling.isEmpty(); ) {
-            Open<S> next = prefilling.remove();
+            Active<S> next = prefilling.remove();
             tokens += checkNotCancelled(next) ? prefill(next) : 0;
         }
-        List<Open<S>> batch = new ArrayList<>();
+        List<Active<S>> batch = new ArrayList<>();
         while (batch.size() < rows && !decoding.isEmpty()) {
-            Open<S> next = decoding.remove();
+            Active<S> next = decoding.remove();
             if (checkNotCancelled(next)) {
                 batch.add(next);
             }
@@ -86,7 +88,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
         }
     }
 
-    private boolean checkNotCancelled(Open<S> active) {
+    private boolean checkNotCancelled(Active<S> active) {
         if (active.text.cancelled.getAsBoolean()) {
             fail(active, new ComputeCancelled("the next token"));
             return false;
@@ -95,10 +97,10 @@ public final class BatchGenerator<S> implements AutoCloseable {
     }
 
     /** Returns the number of tokens that were computed. */
-    private int prefill(Open<S> active) {
+    private int prefill(Active<S> active) {
         try {
             List<S> others = Stream.concat(decoding.stream(), prefilling.stream())
-                    .map(Open::sequence)
+                    .map(Active::sequence)
                     .toList();
             Decoder.Prefilled prefilled = decoder.prefill(active.sequence, others, active.text.cancelled);
             if (prefilled.logits() == null) {
@@ -109,7 +111,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
                 active.text.listener.onPrompt(prefilled.scores());
             }
             if (active.text.request.maxNewTokens() == 0) {
-                end(active, Completion.End.LENGTH);
+                end(active, Completion.FinishReason.LENGTH);
             } else {
                 sample(active, prefilled.logits());
             }
@@ -120,11 +122,11 @@ public final class BatchGenerator<S> implements AutoCloseable {
         }
     }
 
-    private void step(List<Open<S>> batch) {
+    private void step(List<Active<S>> batch) {
         int[] ids = batch.stream().mapToInt(active -> active.text.lastToken()).toArray();
         List<float[]> logits;
         try {
-            logits = decoder.step(batch.stream().map(Open::sequence).toList(), ids, rows);
+            logits = decoder.step(batch.stream().map(Active::sequence).toList(), ids, rows);
         } catch (RuntimeException e) {
             batch.forEach(active -> fail(active, e));
             return;
@@ -138,16 +140,16 @@ public final class BatchGenerator<S> implements AutoCloseable {
         }
     }
 
-    private void sample(Open<S> active, float[] logits) {
+    private void sample(Active<S> active, float[] logits) {
         active.text.sample(logits).ifPresentOrElse(end -> end(active, end), () -> decoding.add(active));
     }
 
-    private void end(Open<S> active, Completion.End end) {
+    private void end(Active<S> active, Completion.FinishReason end) {
         active.text.listener.onEnd(end);
         decoder.finish(active.sequence);
     }
 
-    private void fail(Open<S> active, RuntimeException cause) {
+    private void fail(Active<S> active, RuntimeException cause) {
         decoder.discard(active.sequence);
         active.text.listener.onFailure(cause);
     }
@@ -155,7 +157,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
     /** Cancels all sequences and clears the decoder's prefix cache. */
     @Override
     public void close() {
-        for (Deque<Open<S>> queue : List.of(prefilling, decoding)) {
+        for (Deque<Active<S>> queue : List.of(prefilling, decoding)) {
             while (!queue.isEmpty()) {
                 fail(queue.poll(), new ComputeCancelled("the end of the generator"));
             }

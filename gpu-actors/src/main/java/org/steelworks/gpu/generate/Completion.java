@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param tokens the generated tokens in order, including any stop token
  * @param finishReason the finish reason
  */
-public record Completion(List<Token> tokens, End finishReason) {
+public record Completion(List<Token> tokens, FinishReason finishReason) {
     /**
      * A generated token.
      *
@@ -19,7 +19,7 @@ public record Completion(List<Token> tokens, End finishReason) {
     public record Token(int id, Optional<TopLogProbs> alternatives) {}
 
     /** Why a completion ended. */
-    public enum End {
+    public enum FinishReason {
         /** The model generated a stop token or completed the text that its filter allows. */
         STOP_TOKEN,
         /** The requested number of tokens was generated. */

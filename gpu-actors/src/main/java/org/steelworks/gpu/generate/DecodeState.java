@@ -10,7 +10,7 @@ final class DecodeState {
     private static final int INITIAL_CAPACITY = 64;
 
     final Generator.Request request;
-    final WritingListener listener;
+    final GenerationListener listener;
     final BooleanSupplier cancelled;
     private final int promptLength;
     private final int tokenLimit;
@@ -19,7 +19,11 @@ final class DecodeState {
 
     /** @param tokenLimit the maximum number of tokens to generate */
     DecodeState(
-            int tokenLimit, int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
+            int tokenLimit,
+            int[] prompt,
+            Generator.Request request,
+            GenerationListener listener,
+            BooleanSupplier cancelled) {
         this.promptLength = prompt.length;
         this.tokenLimit = tokenLimit;
         this.request = request;
@@ -35,7 +39,7 @@ final class DecodeState {
     }
 
     /** Samples the next token and passes it to the listener. Returns the finish reason if the sequence ends with it. */
-    Optional<Completion.End> sample(float[] logits) {
+    Optional<Completion.FinishReason> sample(float[] logits) {
         int generated = length - promptLength;
         int[] context = Arrays.copyOf(tokens, length);
         TokenFilter filter = request.filter().orElse(null);
@@ -51,16 +55,18 @@ final class DecodeState {
         tokens[length++] = id;
         boolean keepGoing = listener.onToken(new Completion.Token(id, alternatives));
         if (request.stopIds().contains(id) || (filter != null && filter.accept(id))) {
-            return Optional.of(Completion.End.STOP_TOKEN);
+            return Optional.of(Completion.FinishReason.STOP_TOKEN);
         }
         if (!keepGoing) {
-            return Optional.of(Completion.End.LISTENER);
+            return Optional.of(Completion.FinishReason.LISTENER);
         }
         return generated + 1 < tokenLimit ? Optional.empty() : Optional.of(limitReason());
     }
 
     /** The finish reason when the token limit is reached. */
-    Completion.End limitReason() {
-        return tokenLimit == request.maxNewTokens() ? Completion.End.LENGTH : Completion.End.MAX_POSITIONS;
+    Completion.FinishReason limitReason() {
+        return tokenLimit == request.maxNewTokens()
+                ? Completion.FinishReason.LENGTH
+                : Completion.FinishReason.MAX_POSITIONS;
     }
 }

@@ -54,7 +54,7 @@ public final class Generator {
     }
 
     /** Collects the tokens and the outcome for the blocked caller. */
-    private static final class Collector implements WritingListener {
+    private static final class Collector implements GenerationListener {
         private final TokenListener listener;
         private final List<Completion.Token> tokens = new ArrayList<>();
         private Completion completion;
@@ -71,7 +71,7 @@ public final class Generator {
         }
 
         @Override
-        public void onEnd(Completion.End end) {
+        public void onEnd(Completion.FinishReason end) {
             completion = new Completion(tokens, end);
         }
 

@@ -16,11 +16,11 @@ final class PrefixCache<S> {
     /** Bounds the lookup cost, since each prompt is compared with every cached sequence. */
     private static final int MAX_SEQUENCES = 256;
 
-    private record Kept<S>(S sequence, long bytes) {}
+    private record Entry<S>(S sequence, long bytes) {}
 
     private final long maxBytes;
     private final Consumer<S> free;
-    private final Deque<Kept<S>> entries = new ArrayDeque<>();
+    private final Deque<Entry<S>> entries = new ArrayDeque<>();
     private long usedBytes;
 
     PrefixCache(long maxBytes, Consumer<S> free) {
@@ -34,10 +34,10 @@ final class PrefixCache<S> {
             free.accept(sequence);
             return;
         }
-        entries.addFirst(new Kept<>(sequence, bytes));
+        entries.addFirst(new Entry<>(sequence, bytes));
         usedBytes += bytes;
         while (usedBytes > maxBytes || entries.size() > MAX_SEQUENCES) {
-            Kept<S> oldest = entries.removeLast();
+            Entry<S> oldest = entries.removeLast();
             usedBytes -= oldest.bytes;
             free.accept(oldest.sequence);
         }
@@ -50,8 +50,8 @@ final class PrefixCache<S> {
     S longestMatch(Collection<S> active, ToIntFunction<S> sharedLength, int threshold) {
         S best = null;
         int bestLength = threshold;
-        for (S other :
-                Stream.concat(active.stream(), entries.stream().map(Kept::sequence)).toList()) {
+        for (S other : Stream.concat(active.stream(), entries.stream().map(Entry::sequence))
+                .toList()) {
             int positions = sharedLength.applyAsInt(other);
             if (positions > bestLength) {
                 best = other;

@@ -61,8 +61,9 @@ public final class SamplingRule {
     }
 
     private static int draw(float[] scaled, float largest, Sampling sampling, double uniform) {
-        int estimated =
-                scaled.length > MAX_EXACT_TOKENS ? DrawEstimate.choose(scaled, largest, sampling, uniform) : DrawEstimate.UNDECIDED;
+        int estimated = scaled.length > MAX_EXACT_TOKENS
+                ? DrawEstimate.choose(scaled, largest, sampling, uniform)
+                : DrawEstimate.UNDECIDED;
         return estimated != DrawEstimate.UNDECIDED ? estimated : choose(softmax(scaled, largest, sampling), uniform);
     }
 

@@ -35,7 +35,9 @@ public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
         return new TopLogProbs(
                 logits[id] - logSumExp,
                 ids,
-                Arrays.stream(ids).mapToDouble(other -> logits[other] - logSumExp).toArray());
+                Arrays.stream(ids)
+                        .mapToDouble(other -> logits[other] - logSumExp)
+                        .toArray());
     }
 
     /** Returns the top ids, preferring the lower id on ties. Uses insertion sort, since {@code count} is small. */

@@ -86,7 +86,8 @@ public final class TorchDecoder implements Decoder<SequenceState> {
         }
         DeviceTensor end = sequence.end();
         try (DeviceTensor first = end == null ? decoder.beforeFirst() : null) {
-            return Arrays.stream(decoder.alternatives(end == null ? first : end, h, ids, weights, sequence.topLogProbs()))
+            return Arrays.stream(
+                            decoder.alternatives(end == null ? first : end, h, ids, weights, sequence.topLogProbs()))
                     .map(TopLogProbs::of)
                     .toList();
         }
@@ -94,7 +95,8 @@ public final class TorchDecoder implements Decoder<SequenceState> {
 
     @Override
     public List<float[]> step(List<SequenceState> sequences, int[] ids, int rows) {
-        List<KvCache> caches = sequences.stream().map(sequence -> sequence.cache).toList();
+        List<KvCache> caches =
+                sequences.stream().map(sequence -> sequence.cache).toList();
         decoder.step(ids, weights, caches, rows, logits(rows), () -> false);
         return IntStream.range(0, ids.length).mapToObj(this::row).toList();
     }

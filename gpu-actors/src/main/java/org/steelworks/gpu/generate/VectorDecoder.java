@@ -98,7 +98,9 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
         sequence.logits = positions == sequence.prompt.length ? match.logits : null;
         sequence.scores.clear();
         if (sequence.topLogProbs >= 0) {
-            match.scores.stream().limit(positions).forEach(score -> sequence.scores.add(score.limit(sequence.topLogProbs)));
+            match.scores.stream()
+                    .limit(positions)
+                    .forEach(score -> sequence.scores.add(score.limit(sequence.topLogProbs)));
         }
     }
 

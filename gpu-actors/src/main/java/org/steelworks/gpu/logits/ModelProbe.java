@@ -115,10 +115,12 @@ public final class ModelProbe implements AutoCloseable {
                                 : decoder.loss(rows.batch(), views, mean, cancelled))
                         .value();
             } else {
-                TokenObjective tokenObjective = rows.objective(objective, batch -> reference.tokenScores(batch, cancelled));
-                TokenObjective.Seen tokenScores = decoder.tokenScores(rows.batch(), views, tokenObjective.needsEntropy(), cancelled);
+                TokenObjective tokenObjective =
+                        rows.objective(objective, batch -> reference.tokenScores(batch, cancelled));
+                TokenObjective.TokenScores tokenScores =
+                        decoder.tokenScores(rows.batch(), views, tokenObjective.needsEntropy(), cancelled);
                 logProbs = rows.sums(tokenScores);
-                TokenObjective.Weighed result = tokenObjective.evaluate(tokenScores);
+                TokenObjective.LossGradients result = tokenObjective.evaluate(tokenScores);
                 loss = result.loss() / result.count();
                 if (grads) {
                     GradientTarget mean = new GradientTarget(sums, false, 1.0 / result.count());
@@ -129,7 +131,7 @@ public final class ModelProbe implements AutoCloseable {
         return new Update(loss, logProbs, grads ? gradient.tensors() : Map.of());
     }
 
-    private TokenObjective.Seen tokenScores(MicroBatch batch, BooleanSupplier cancelled) {
+    private TokenObjective.TokenScores tokenScores(MicroBatch batch, BooleanSupplier cancelled) {
         try (DeviceVectors views = decoder.bind(weights)) {
             return decoder.tokenScores(batch, views, cancelled);
         }

@@ -57,7 +57,10 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         return kind == RunKind.SFT
                 ? rows
                 : new UpdateRows(
-                        rows.batch.inGroups(kind == RunKind.DPO ? 2 : grid.rows), order, rows.advantages, rows.oldLogProbs);
+                        rows.batch.inGroups(kind == RunKind.DPO ? 2 : grid.rows),
+                        order,
+                        rows.advantages,
+                        rows.oldLogProbs);
     }
 
     /**
@@ -65,7 +68,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
      *
      * @param reference scores the rows with the reference model. It is called only if the loss needs it.
      */
-    TokenObjective objective(ObjectiveSpec objective, Function<MicroBatch, TokenObjective.Seen> reference) {
+    TokenObjective objective(ObjectiveSpec objective, Function<MicroBatch, TokenObjective.TokenScores> reference) {
         return objective
                 .method()
                 .match(
@@ -73,7 +76,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                             throw new IllegalArgumentException("SFT uses the next-token loss");
                         },
                         dpo -> {
-                            TokenObjective.Seen scores = reference.apply(batch);
+                            TokenObjective.TokenScores scores = reference.apply(batch);
                             return new DpoLoss(
                                     dpo,
                                     IntStream.range(0, scores.rows())
@@ -88,7 +91,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
     }
 
     /** Returns the summed target log-probabilities of each input row, fp32 [B], named {@code logps}. */
-    HostTensor sums(TokenObjective.Seen scores) {
+    HostTensor sums(TokenObjective.TokenScores scores) {
         ByteBuffer sums = AlignedBuffers.allocate(DType.F32, order.length);
         for (int row = 0; row < order.length; row++) {
             sums.putFloat(order[row] * Float.BYTES, (float) scores.sum(row));

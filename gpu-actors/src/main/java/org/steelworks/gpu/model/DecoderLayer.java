@@ -22,7 +22,7 @@ final class DecoderLayer implements Layer {
      * @param sin the rotary sines
      * @param segments the attention segments, or null if each row is a single sequence
      */
-    record Places(DeviceTensor cos, DeviceTensor sin, DeviceTensor segments) {}
+    record PositionInfo(DeviceTensor cos, DeviceTensor sin, DeviceTensor segments) {}
 
     /** The activations that attention saves for its backward pass. */
     private record Attention(
@@ -51,11 +51,11 @@ final class DecoderLayer implements Layer {
     /** The activations that a dense feed-forward block saves for its backward pass. */
     private record Dense(DeviceTensor both, DeviceTensor gate) {}
 
-    private final class Kept implements Trace {
+    private final class SavedTrace implements Trace {
         private final TensorScope scope = new TensorScope();
         private final DeviceVectors weights;
         private final int section;
-        private final Places positions;
+        private final PositionInfo positions;
         private final DeviceTensor input;
         private DeviceTensor matmul;
         private Attention attention;
@@ -63,7 +63,7 @@ final class DecoderLayer implements Layer {
         private Graph graph;
         private DeviceTensor out;
 
-        private Kept(DeviceVectors weights, int section, DeviceTensor input, Places positions) {
+        private SavedTrace(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
             this.weights = weights;
             this.section = section;
             this.positions = positions;
@@ -87,7 +87,7 @@ final class DecoderLayer implements Layer {
     }
 
     private final KernelLibrary library;
-    private final Narrowing narrowing;
+    private final WeightCast narrowing;
     private final boolean dense;
     private final DeviceTensor dims;
     private final DeviceTensor eps;
@@ -101,7 +101,7 @@ final class DecoderLayer implements Layer {
     private final Kernel mixtureBackward;
     private final Kernel cached;
 
-    DecoderLayer(KernelLibrary library, Narrowing narrowing, ModelSpec spec, DeviceTensor dims, DeviceTensor eps) {
+    DecoderLayer(KernelLibrary library, WeightCast narrowing, ModelSpec spec, DeviceTensor dims, DeviceTensor eps) {
         this.library = library;
         this.narrowing = narrowing;
         this.dense = dense(spec);
@@ -126,7 +126,7 @@ final class DecoderLayer implements Layer {
     }
 
     @Override
-    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, Places positions) {
+    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor matmul = narrowing.cast(weights.matmul(section), scope);
             DeviceTensor fp32Weights = weights.fp32(section);
@@ -142,8 +142,8 @@ final class DecoderLayer implements Layer {
     }
 
     @Override
-    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, Places positions) {
-        Kept trace = new Kept(weights, section, input, positions);
+    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
+        SavedTrace trace = new SavedTrace(weights, section, input, positions);
         try {
             return fill(trace, weights, section, positions);
         } catch (RuntimeException e) {
@@ -152,7 +152,7 @@ final class DecoderLayer implements Layer {
         }
     }
 
-    private Trace fill(Kept trace, DeviceVectors weights, int section, Places positions) {
+    private Trace fill(SavedTrace trace, DeviceVectors weights, int section, PositionInfo positions) {
         DeviceTensor fp32Weights = weights.fp32(section);
         trace.matmul = narrowing.cast(weights.matmul(section), trace.scope);
         trace.attention = attention(trace.scope, trace.input, trace.matmul, fp32Weights, positions);
@@ -178,21 +178,35 @@ final class DecoderLayer implements Layer {
     }
 
     private Attention attention(
-            TensorScope scope, DeviceTensor input, DeviceTensor matmul, DeviceTensor fp32Weights, Places positions) {
+            TensorScope scope,
+            DeviceTensor input,
+            DeviceTensor matmul,
+            DeviceTensor fp32Weights,
+            PositionInfo positions) {
         return Attention.of(
                 positions.segments == null
-                        ? attentionForward.callAll(scope, input, matmul, fp32Weights, positions.cos, positions.sin, dims, eps)
+                        ? attentionForward.callAll(
+                                scope, input, matmul, fp32Weights, positions.cos, positions.sin, dims, eps)
                         : library.kernel("apart_forward")
-                                .callAll(scope, input, matmul, fp32Weights, positions.cos, positions.sin, dims, eps, positions.segments));
+                                .callAll(
+                                        scope,
+                                        input,
+                                        matmul,
+                                        fp32Weights,
+                                        positions.cos,
+                                        positions.sin,
+                                        dims,
+                                        eps,
+                                        positions.segments));
     }
 
     private DeviceTensor backward(
-            Kept trace,
+            SavedTrace trace,
             DeviceTensor gradient,
             DeviceVectors weights,
             DeviceVectors sums,
             int section,
-            Places positions,
+            PositionInfo positions,
             boolean accumulate) {
         DeviceTensor mode = library.mode(accumulate);
         DeviceTensor fp32Weights = weights.fp32(section);
@@ -227,7 +241,7 @@ final class DecoderLayer implements Layer {
     }
 
     private DeviceTensor feedForwardBackward(
-            Kept trace,
+            SavedTrace trace,
             DeviceTensor gradient,
             DeviceTensor fp32Weights,
             DeviceTensor matmulGradient,
@@ -256,7 +270,7 @@ final class DecoderLayer implements Layer {
             DeviceVectors weights,
             int section,
             DeviceTensor input,
-            Places positions,
+            PositionInfo positions,
             List<DeviceTensor> caches,
             DeviceTensor pasts) {
         try (TensorScope scope = new TensorScope()) {

@@ -52,10 +52,10 @@ final class Head {
     record Result(double lossSum, DeviceTensor gradient) {}
 
     /** An objective's result and the gradient of the head's input, which the caller owns. */
-    record Weighed(TokenObjective.Weighed loss, DeviceTensor gradient) {}
+    record ObjectiveResult(TokenObjective.LossGradients loss, DeviceTensor gradient) {}
 
     private final DeviceMemory memory;
-    private final Narrowing narrowing;
+    private final WeightCast narrowing;
     private final DeviceTensor dims;
     private final DeviceTensor eps;
     private final DeviceTensor narrow;
@@ -63,14 +63,14 @@ final class Head {
     private final Kernel norm;
     private final int chunkRows;
 
-    private record Kept(DeviceVectors weights, RowBlocks vocabulary, TensorScope scope) {}
+    private record CachedLmHead(DeviceVectors weights, RowBlocks vocabulary, TensorScope scope) {}
 
     /** Null unless {@link #cacheLmHead} is in effect. */
-    private Kept cached;
+    private CachedLmHead cached;
 
     Head(
             KernelLibrary library,
-            Narrowing narrowing,
+            WeightCast narrowing,
             ModelSpec spec,
             DeviceTensor dims,
             DeviceTensor eps,
@@ -93,7 +93,7 @@ final class Head {
         dropCachedLmHead();
         TensorScope scope = new TensorScope();
         try {
-            cached = new Kept(weights.base(), lmHead(weights, scope), scope);
+            cached = new CachedLmHead(weights.base(), lmHead(weights, scope), scope);
         } catch (RuntimeException e) {
             scope.close();
             throw e;
@@ -171,17 +171,18 @@ final class Head {
     }
 
     /** As {@link #forwardBackward}, without the work for prompts and padding. The batch has at least one target. */
-    Result forwardBackwardOnTargets(Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean accumulate) {
+    Result forwardBackwardOnTargets(
+            Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean accumulate) {
         MicroBatch row = targetRow(batch);
         try (TensorScope scope = new TensorScope()) {
-            Taken gathered = gather(pass, row, scope);
+            Gathered gathered = gather(pass, row, scope);
             Result result = forwardBackward(gathered.pass, rowFactor, sums, accumulate);
             return new Result(result.lossSum(), scatter(scope.own(result.gradient()), gathered, pass));
         }
     }
 
     private static MicroBatch targetRow(MicroBatch batch) {
-        return LearntTokens.of(batch, IntStream.range(0, batch.positions()).toArray())
+        return TargetTokens.of(batch, IntStream.range(0, batch.positions()).toArray())
                 .row();
     }
 
@@ -193,23 +194,24 @@ final class Head {
     }
 
     /** Like {@link #weighted}, but computes logits only at positions with a target. */
-    Weighed weightedOnTargets(
+    ObjectiveResult weightedOnTargets(
             Pass pass,
-            LearntTokens targetTokens,
+            TargetTokens targetTokens,
             TokenObjective objective,
             double factor,
             DeviceVectors sums,
             boolean accumulate) {
         MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
-            Taken gathered = gather(pass, row, scope);
-            Weighed result = weighted(gathered.pass, row, targetTokens.onRow(objective), factor, sums, accumulate);
-            return new Weighed(result.loss(), scatter(scope.own(result.gradient()), gathered, pass));
+            Gathered gathered = gather(pass, row, scope);
+            ObjectiveResult result =
+                    weighted(gathered.pass, row, targetTokens.onRow(objective), factor, sums, accumulate);
+            return new ObjectiveResult(result.loss(), scatter(scope.own(result.gradient()), gathered, pass));
         }
     }
 
     /** Like {@link #tokenScores(Pass, MicroBatch, boolean)}, but computes logits only at positions with a target. */
-    TokenObjective.Seen tokenScoresOnTargets(Pass pass, LearntTokens targetTokens, boolean entropy) {
+    TokenObjective.TokenScores tokenScoresOnTargets(Pass pass, TargetTokens targetTokens, boolean entropy) {
         MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
             return targetTokens.scatter(tokenScores(gather(pass, row, scope).pass, row, entropy));
@@ -217,17 +219,17 @@ final class Head {
     }
 
     /** A pass over gathered positions, with their indices in the full pass. */
-    private record Taken(Pass pass, DeviceTensor index) {}
+    private record Gathered(Pass pass, DeviceTensor index) {}
 
-    /** @param row see {@link LearntTokens#row} */
-    private Taken gather(Pass pass, MicroBatch row, TensorScope scope) {
+    /** @param row see {@link TargetTokens#row} */
+    private Gathered gather(Pass pass, MicroBatch row, TensorScope scope) {
         DeviceTensor index = scope.own(library.input(row.ids(), DType.I64, row.length()));
         DeviceTensor h = scope.own(library.kernel("take_rows").call(pass.h, index));
         DeviceTensor targets = scope.own(library.input(row.targets(), DType.I64, 1, row.length()));
-        return new Taken(new Pass(pass.weights, h, targets, pass.loss, pass.cancellation), index);
+        return new Gathered(new Pass(pass.weights, h, targets, pass.loss, pass.cancellation), index);
     }
 
-    private DeviceTensor scatter(DeviceTensor gradient, Taken gathered, Pass fullPass) {
+    private DeviceTensor scatter(DeviceTensor gradient, Gathered gathered, Pass fullPass) {
         return library.kernel("take_rows_backward").call(gradient, gathered.index, fullPass.h);
     }
 
@@ -236,7 +238,7 @@ final class Head {
      *
      * @param factor scales the gradient
      */
-    Weighed weighted(
+    ObjectiveResult weighted(
             Pass pass,
             MicroBatch batch,
             TokenObjective objective,
@@ -249,7 +251,8 @@ final class Head {
             DeviceTensor x = normed.get(0);
             RowBlocks lmHead = lmHead(pass.weights, scope);
             boolean entropy = objective.needsEntropy();
-            TokenObjective.Weighed objectiveResult = objective.evaluate(tokenScores(pass, batch, x, lmHead, entropy));
+            TokenObjective.LossGradients objectiveResult =
+                    objective.evaluate(tokenScores(pass, batch, x, lmHead, entropy));
             DeviceTensor gradient =
                     scope.own(library.kernel("head_gradient_rows").call(x));
             ByteBuffer weights = AlignedBuffers.allocate(DType.F32, 2L * pass.positions());
@@ -276,18 +279,18 @@ final class Head {
                             .close());
             DeviceTensor inputGradient = library.kernel("head_norm_backward")
                     .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(accumulate));
-            return new Weighed(objectiveResult, inputGradient);
+            return new ObjectiveResult(objectiveResult, inputGradient);
         }
     }
 
     /** Computes the targets' log-probabilities, and optionally the entropies, and copies them to the host. */
-    TokenObjective.Seen tokenScores(Pass pass, MicroBatch batch, boolean entropy) {
+    TokenObjective.TokenScores tokenScores(Pass pass, MicroBatch batch, boolean entropy) {
         try (TensorScope scope = new TensorScope()) {
             return tokenScores(pass, batch, normed(pass.h, pass.weights, scope), lmHead(pass.weights, scope), entropy);
         }
     }
 
-    private TokenObjective.Seen tokenScores(
+    private TokenObjective.TokenScores tokenScores(
             Pass pass, MicroBatch batch, DeviceTensor x, RowBlocks lmHead, boolean entropy) {
         int positions = pass.positions();
         float[] interleaved;
@@ -308,7 +311,7 @@ final class Head {
             logProbs[i] = interleaved[2 * i];
             entropies[i] = interleaved[2 * i + 1];
         }
-        return new TokenObjective.Seen(batch.batch(), batch.length(), lossMask, logProbs, entropies);
+        return new TokenObjective.TokenScores(batch.batch(), batch.length(), lossMask, logProbs, entropies);
     }
 
     /** Loss sum over the targets without gradients. */
@@ -362,15 +365,7 @@ final class Head {
             DeviceTensor topK = scope.own(memory.integers(count));
             DeviceTensor result = scope.own(library.kernel("head_alternatives")
                     .callWith(
-                            lmHead.more(),
-                            before,
-                            h,
-                            weights.finalGain(),
-                            lmHead.first(),
-                            targets,
-                            topK,
-                            narrow,
-                            eps));
+                            lmHead.more(), before, h, weights.finalGain(), lmHead.first(), targets, topK, narrow, eps));
             return HostCopy.floats(library, result);
         }
     }

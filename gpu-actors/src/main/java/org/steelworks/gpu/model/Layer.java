@@ -18,13 +18,13 @@ interface Layer {
     }
 
     /** Runs the forward pass without saving activations. The caller owns the output. */
-    DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places positions);
+    DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
 
     /**
      * Runs the forward pass and saves its activations. The caller owns the trace, which takes ownership of
      * {@code input}.
      */
-    Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places positions);
+    Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
 
     /**
      * Runs the forward pass on new positions and appends their keys and values to the caches.
@@ -35,7 +35,7 @@ interface Layer {
             DeviceVectors weights,
             int section,
             DeviceTensor input,
-            DecoderLayer.Places positions,
+            DecoderLayer.PositionInfo positions,
             List<DeviceTensor> caches,
             DeviceTensor pasts);
 }

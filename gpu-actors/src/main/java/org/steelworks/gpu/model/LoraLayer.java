@@ -10,7 +10,7 @@ import org.steelworks.gpu.tensor.TensorScope;
 /** A decoder layer with frozen weights and an adapter, in one kernel call for each pass. See {@code kernels/lora.ts}. */
 final class LoraLayer implements Layer {
     private final KernelLibrary library;
-    private final Narrowing narrowing;
+    private final WeightCast narrowing;
     private final DeviceTensor dims;
     private final DeviceTensor eps;
     private final DeviceTensor scale;
@@ -24,7 +24,7 @@ final class LoraLayer implements Layer {
     /** @param constants owns the created tensors */
     LoraLayer(
             KernelLibrary library,
-            Narrowing narrowing,
+            WeightCast narrowing,
             ParameterTable table,
             DeviceTensor dims,
             DeviceTensor eps,
@@ -41,7 +41,8 @@ final class LoraLayer implements Layer {
     }
 
     @Override
-    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places positions) {
+    public DeviceTensor infer(
+            DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor matmul = narrowing.cast(weights.matmul(section), scope);
             return scope.release(
@@ -55,7 +56,7 @@ final class LoraLayer implements Layer {
             int section,
             DeviceTensor matmul,
             DeviceTensor input,
-            DecoderLayer.Places positions) {
+            DecoderLayer.PositionInfo positions) {
         List<DeviceTensor> arguments = new ArrayList<>(List.of(
                 input,
                 matmul,
@@ -78,7 +79,7 @@ final class LoraLayer implements Layer {
     }
 
     @Override
-    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places positions) {
+    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
         TensorScope scope = new TensorScope();
         try {
             scope.own(input);
@@ -130,7 +131,7 @@ final class LoraLayer implements Layer {
             DeviceVectors weights,
             int section,
             DeviceTensor input,
-            DecoderLayer.Places positions,
+            DecoderLayer.PositionInfo positions,
             List<DeviceTensor> caches,
             DeviceTensor pasts) {
         try (TensorScope scope = new TensorScope()) {

@@ -116,7 +116,8 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
     /** Packs the examples into one row without padding. Each example still attends only to itself. */
     public MicroBatch joined() {
         int[] unpadded = IntStream.range(0, positions())
-                .filter(index -> index % length < layout.rows().get(index / length).end())
+                .filter(index ->
+                        index % length < layout.rows().get(index / length).end())
                 .toArray();
         if (unpadded.length == 0 || unpadded.length == positions()) {
             return this;

@@ -42,7 +42,7 @@ final class Network implements AutoCloseable {
         this.dims = constants.own(memory.integers(
                 KernelLayout.dims(table.base(), !DeviceFacts.hasNativeBf16(memory.placement()), arithmetic)));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
-        Narrowing narrowing = new Narrowing(library, precision);
+        WeightCast narrowing = new WeightCast(library, precision);
         this.rotary = new RotaryTable(library, spec);
         this.plainLayer = new DecoderLayer(library, narrowing, spec, dims, eps);
         this.loraLayer = spec.hasLora() ? new LoraLayer(library, narrowing, table, dims, eps, constants) : null;
@@ -79,17 +79,18 @@ final class Network implements AutoCloseable {
     }
 
     /** Builds the positional inputs for a contiguous range of positions. */
-    DecoderLayer.Places positionInfo(int from, int to, TensorScope scope) {
-        return new DecoderLayer.Places(scope.own(rotary.cos(from, to)), scope.own(rotary.sin(from, to)), null);
+    DecoderLayer.PositionInfo positionInfo(int from, int to, TensorScope scope) {
+        return new DecoderLayer.PositionInfo(scope.own(rotary.cos(from, to)), scope.own(rotary.sin(from, to)), null);
     }
 
     /** Builds the positional inputs for one position per sequence. */
-    DecoderLayer.Places positionInfoAt(int[] positions, TensorScope scope) {
+    DecoderLayer.PositionInfo positionInfoAt(int[] positions, TensorScope scope) {
         return positionInfoAt(positions.length, positions, null, scope);
     }
 
-    private DecoderLayer.Places positionInfoAt(int rows, int[] positions, DeviceTensor segments, TensorScope scope) {
-        return new DecoderLayer.Places(
+    private DecoderLayer.PositionInfo positionInfoAt(
+            int rows, int[] positions, DeviceTensor segments, TensorScope scope) {
+        return new DecoderLayer.PositionInfo(
                 scope.own(rotary.cosAt(rows, positions)), scope.own(rotary.sinAt(rows, positions)), segments);
     }
 
@@ -97,17 +98,17 @@ final class Network implements AutoCloseable {
      * Builds a batch's positional inputs. Attention is segmented only if needed, since right padding does not affect a
      * causal model.
      */
-    DecoderLayer.Places positionInfo(MicroBatch batch, TensorScope scope) {
+    DecoderLayer.PositionInfo positionInfo(MicroBatch batch, TensorScope scope) {
         RowLayout layout = batch.layout();
         boolean mixes = mixesPositions();
-        DecoderLayer.Places plain = positionInfo(0, batch.length(), scope);
+        DecoderLayer.PositionInfo plain = positionInfo(0, batch.length(), scope);
         if (!layout.packed() && !(mixes && layout.padded())) {
             return plain;
         }
         DeviceTensor segments = scope.own(memory.integers(layout.segments(mixes)));
         return layout.packed()
                 ? positionInfoAt(batch.batch(), layout.positions(), segments, scope)
-                : new DecoderLayer.Places(plain.cos(), plain.sin(), segments);
+                : new DecoderLayer.PositionInfo(plain.cos(), plain.sin(), segments);
     }
 
     /**
@@ -116,7 +117,7 @@ final class Network implements AutoCloseable {
      * @param batch the input of the layers
      * @param targetTokens the positions that the head computes, or null for all
      */
-    record Arranged(MicroBatch batch, DecoderLayer.Places positionInfo, LearntTokens targetTokens) {}
+    record Arranged(MicroBatch batch, DecoderLayer.PositionInfo positionInfo, TargetTokens targetTokens) {}
 
     /** Groups share their prompt, unless the model lets a prompt's positions see the answer. */
     Arranged arrange(MicroBatch batch, TensorScope scope) {
@@ -126,13 +127,13 @@ final class Network implements AutoCloseable {
         }
         if (mixesPositions() || batch.layout().packed()) {
             int[] all = IntStream.range(0, batch.positions()).toArray();
-            return new Arranged(batch, positionInfo(batch, scope), LearntTokens.of(batch, all));
+            return new Arranged(batch, positionInfo(batch, scope), TargetTokens.of(batch, all));
         }
         SharedPrompts shared = SharedPrompts.of(batch);
         return new Arranged(
                 shared.row(batch),
                 positionInfoAt(1, shared.positions(batch), scope.own(memory.integers(shared.segments())), scope),
-                LearntTokens.of(batch, shared.origins()));
+                TargetTokens.of(batch, shared.origins()));
     }
 
     boolean skipsMaskedLogits() {
@@ -163,7 +164,7 @@ final class Network implements AutoCloseable {
 
     DeviceTensor hidden(
             MicroBatch batch,
-            DecoderLayer.Places positionInfo,
+            DecoderLayer.PositionInfo positionInfo,
             DeviceVectors weights,
             TensorScope scope,
             Cancellation cancellation) {

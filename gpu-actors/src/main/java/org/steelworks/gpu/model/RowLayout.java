@@ -36,7 +36,10 @@ public record RowLayout(int length, List<Row> rows) {
     /** Creates a layout with one right-padded sequence per row. */
     static RowLayout padded(int length, int... ends) {
         return new RowLayout(
-                length, Arrays.stream(ends).mapToObj(end -> new Row(SINGLE_EXAMPLE, end)).toList());
+                length,
+                Arrays.stream(ends)
+                        .mapToObj(end -> new Row(SINGLE_EXAMPLE, end))
+                        .toList());
     }
 
     /** Whether a row has more than one example. */

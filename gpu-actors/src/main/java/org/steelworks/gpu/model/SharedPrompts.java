@@ -50,7 +50,8 @@ record SharedPrompts(int[] origins, long[] segments) {
         for (int i = 0; i < rows.length(); i++) {
             for (int row = first; row < first + rows.group(); row++) {
                 int index = row * rows.length() + i;
-                if (rows.target(index) != MicroBatch.IGNORE_INDEX || rows.id(index) != rows.id(first * rows.length() + i)) {
+                if (rows.target(index) != MicroBatch.IGNORE_INDEX
+                        || rows.id(index) != rows.id(first * rows.length() + i)) {
                     return i;
                 }
             }

@@ -162,7 +162,7 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /** Computes the target log-probabilities, without gradients or entropies. */
-    public TokenObjective.Seen tokenScores(MicroBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
+    public TokenObjective.TokenScores tokenScores(MicroBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
         return tokenScores(batch, weights, false, cancelled);
     }
 
@@ -171,7 +171,7 @@ public final class SteelDecoder implements AutoCloseable {
      *
      * @param entropies whether to compute the entropies too
      */
-    public TokenObjective.Seen tokenScores(
+    public TokenObjective.TokenScores tokenScores(
             MicroBatch batch, DeviceVectors weights, boolean entropies, BooleanSupplier cancelled) {
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
@@ -319,7 +319,7 @@ public final class SteelDecoder implements AutoCloseable {
             int[] ids,
             DeviceVectors weights,
             List<KvCache> caches,
-            DecoderLayer.Places positionInfo,
+            DecoderLayer.PositionInfo positionInfo,
             int rows,
             Cancellation cancellation) {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
@@ -335,8 +335,8 @@ public final class SteelDecoder implements AutoCloseable {
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));
                 List<DeviceTensor> layerCaches = cached.caches().apply(section - 1);
-                DeviceTensor next =
-                        scope.own(network.layer(weights).extend(weights, section, h, positionInfo, layerCaches, cached.pasts()));
+                DeviceTensor next = scope.own(
+                        network.layer(weights).extend(weights, section, h, positionInfo, layerCaches, cached.pasts()));
                 h.close();
                 h = next;
             }
@@ -378,7 +378,8 @@ public final class SteelDecoder implements AutoCloseable {
      * @param h the hidden states of {@code ids}
      * @param count the number of top tokens
      */
-    public float[][] alternatives(DeviceTensor previousHidden, DeviceTensor h, int[] ids, DeviceVectors weights, int count) {
+    public float[][] alternatives(
+            DeviceTensor previousHidden, DeviceTensor h, int[] ids, DeviceVectors weights, int count) {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor targets = network.targets(MicroBatch.of(longs, longs, 1), scope);

@@ -10,11 +10,11 @@ import org.steelworks.gpu.tensor.TensorScope;
 /** Forward and backward of one micro-batch; owns every tensor it makes, but not the views it is given. */
 final class TrainingPass implements AutoCloseable {
     /** A layer's saved state for backward: only the input if the layer is recomputed, otherwise the full trace. */
-    private record Kept(DeviceTensor input, Layer.Trace trace) {}
+    private record SavedLayer(DeviceTensor input, Layer.Trace trace) {}
 
     private final Network network;
     private final TensorScope scope = new TensorScope();
-    private final Deque<Kept> savedLayers = new ArrayDeque<>();
+    private final Deque<SavedLayer> savedLayers = new ArrayDeque<>();
     private final int recomputeLayers;
     private final GradientTarget target;
     private final Cancellation cancellation;
@@ -34,24 +34,25 @@ final class TrainingPass implements AutoCloseable {
     }
 
     /** Runs the head's forward and backward pass on the last layer's output. */
-    private interface Top {
-        Ended apply(DeviceTensor h, DeviceTensor targets);
+    private interface HeadStep {
+        HeadResult apply(DeviceTensor h, DeviceTensor targets);
     }
 
     /** Loss of a pass, and the gradient of the head's input. */
-    private record Ended(MicroBatchLoss loss, DeviceTensor gradient) {}
+    private record HeadResult(MicroBatchLoss loss, DeviceTensor gradient) {}
 
     MicroBatchLoss run(MicroBatch batch, CausalLmLoss loss, SectionListener listener) {
         long targets = batch.checkedTargets(network.spec.vocabSize(), loss.ignoreIndex());
         return run(batch, network.positionInfo(batch, scope), listener, (h, targetIds) -> {
             Head.Pass pass = new Head.Pass(weights, h, targetIds, loss, cancellation);
             double rowFactor = loss.rowFactor(targets, target.factor());
-            boolean skipMasked = loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0 && network.skipsMaskedLogits();
+            boolean skipMasked =
+                    loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0 && network.skipsMaskedLogits();
             Head.Result result = skipMasked
                     ? network.head.forwardBackwardOnTargets(pass, batch, rowFactor, target.sums(), target.accumulate())
                     : network.head.forwardBackward(pass, rowFactor, target.sums(), target.accumulate());
             double value = loss.value(result.lossSum(), targets);
-            return new Ended(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
+            return new HeadResult(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
         });
     }
 
@@ -59,23 +60,34 @@ final class TrainingPass implements AutoCloseable {
     MicroBatchLoss run(MicroBatch batch, TokenObjective objective, SectionListener listener) {
         Network.Arranged arranged = network.arrange(batch, scope);
         return run(arranged.batch(), arranged.positionInfo(), listener, (h, targetIds) -> {
-            Head.Pass pass = new Head.Pass(weights, h, targetIds, CausalLmLoss.plain(MicroBatch.IGNORE_INDEX), cancellation);
-            Head.Weighed result = arranged.targetTokens() == null
+            Head.Pass pass =
+                    new Head.Pass(weights, h, targetIds, CausalLmLoss.plain(MicroBatch.IGNORE_INDEX), cancellation);
+            Head.ObjectiveResult result = arranged.targetTokens() == null
                     ? network.head.weighted(pass, batch, objective, target.factor(), target.sums(), target.accumulate())
                     : network.head.weightedOnTargets(
-                            pass, arranged.targetTokens(), objective, target.factor(), target.sums(), target.accumulate());
-            TokenObjective.Weighed objectiveResult = result.loss();
-            return new Ended(
-                    new MicroBatchLoss(objectiveResult.loss(), objectiveResult.loss(), objectiveResult.count(), objectiveResult.metrics()),
+                            pass,
+                            arranged.targetTokens(),
+                            objective,
+                            target.factor(),
+                            target.sums(),
+                            target.accumulate());
+            TokenObjective.LossGradients objectiveResult = result.loss();
+            return new HeadResult(
+                    new MicroBatchLoss(
+                            objectiveResult.loss(),
+                            objectiveResult.loss(),
+                            objectiveResult.count(),
+                            objectiveResult.metrics()),
                     result.gradient());
         });
     }
 
-    private MicroBatchLoss run(MicroBatch batch, DecoderLayer.Places positions, SectionListener listener, Top headStep) {
+    private MicroBatchLoss run(
+            MicroBatch batch, DecoderLayer.PositionInfo positions, SectionListener listener, HeadStep headStep) {
         DeviceTensor ids = network.ids(batch, scope);
         DeviceTensor h = forward(ids, positions, listener);
         loadSection(network.spec.layers() + 1, listener);
-        Ended headResult = headStep.apply(h, network.targets(batch, scope));
+        HeadResult headResult = headStep.apply(h, network.targets(batch, scope));
         DeviceTensor gradient = scope.own(headResult.gradient());
         h.close();
         listener.onGradient(network.spec.layers() + 1);
@@ -89,7 +101,7 @@ final class TrainingPass implements AutoCloseable {
         return headResult.loss();
     }
 
-    private DeviceTensor forward(DeviceTensor ids, DecoderLayer.Places positions, SectionListener listener) {
+    private DeviceTensor forward(DeviceTensor ids, DecoderLayer.PositionInfo positions, SectionListener listener) {
         loadSection(0, listener);
         DeviceTensor h = network.embed(ids, weights, scope);
         for (int section = 1; section <= network.spec.layers(); section++) {
@@ -100,11 +112,11 @@ final class TrainingPass implements AutoCloseable {
                     h = scope.own(network.layer(weights).infer(weights, section, input, positions));
                 }
             } else if (section <= recomputeLayers) {
-                savedLayers.push(new Kept(h, null));
+                savedLayers.push(new SavedLayer(h, null));
                 h = scope.own(network.layer(weights).infer(weights, section, h, positions));
             } else {
                 Layer.Trace trace = network.layer(weights).trace(weights, section, h, positions);
-                savedLayers.push(new Kept(null, trace));
+                savedLayers.push(new SavedLayer(null, trace));
                 h = scope.own(trace.out());
             }
         }
@@ -117,7 +129,8 @@ final class TrainingPass implements AutoCloseable {
         weights.load(section);
     }
 
-    private DeviceTensor backward(DeviceTensor headGradient, DecoderLayer.Places positions, SectionListener listener) {
+    private DeviceTensor backward(
+            DeviceTensor headGradient, DecoderLayer.PositionInfo positions, SectionListener listener) {
         DeviceTensor gradient = headGradient;
         for (int section = network.spec.layers(); section >= 1; section--) {
             cancellation.check("gradient of layer " + (section - 1));
@@ -125,7 +138,7 @@ final class TrainingPass implements AutoCloseable {
                 listener.onGradient(section);
                 continue;
             }
-            Kept layer = savedLayers.pop();
+            SavedLayer layer = savedLayers.pop();
             Layer.Trace trace = layer.trace != null
                     ? layer.trace
                     : network.layer(weights).trace(weights, section, layer.input, positions);
@@ -144,7 +157,7 @@ final class TrainingPass implements AutoCloseable {
 
     @Override
     public void close() {
-        for (Kept layer : savedLayers) {
+        for (SavedLayer layer : savedLayers) {
             if (layer.trace != null) {
                 layer.trace.close();
             }

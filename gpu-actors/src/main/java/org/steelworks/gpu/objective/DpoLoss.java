@@ -13,8 +13,8 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
     public DpoLoss(ObjectiveSpec.Dpo settings, double[] reference) {
         this(settings, reference, false);
     }
-    /** The indices into {@link Weighed#metrics}. Each value is a sum over pairs. */
-    public enum Figure {
+    /** The indices into {@link LossGradients#metrics}. Each value is a sum over pairs. */
+    public enum Metric {
         PAIRS,
         REWARD_CHOSEN,
         REWARD_REJECTED,
@@ -24,9 +24,9 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
     }
 
     @Override
-    public Weighed evaluate(Seen scores) {
+    public LossGradients evaluate(TokenScores scores) {
         float[] logProbGradients = new float[scores.logProbs().length];
-        double[] metrics = new double[Figure.values().length];
+        double[] metrics = new double[Metric.values().length];
         double loss = 0;
         for (int chosen = 0; chosen < scores.rows(); chosen += 2) {
             int rejected = chosen + 1;
@@ -41,27 +41,28 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean ro
             loss -= sftWeight * scores.sum(chosen);
             fillRow(scores, chosen, slope / divisor(scores, chosen) - sftWeight, logProbGradients);
             fillRow(scores, rejected, -slope / divisor(scores, rejected), logProbGradients);
-            metrics[Figure.PAIRS.ordinal()]++;
-            metrics[Figure.REWARD_CHOSEN.ordinal()] += settings.beta() * chosenLogRatio;
-            metrics[Figure.REWARD_REJECTED.ordinal()] += settings.beta() * rejectedLogRatio;
-            metrics[Figure.ORDERED.ordinal()] += chosenLogRatio > rejectedLogRatio ? 1 : 0;
-            metrics[Figure.LOGP_CHOSEN.ordinal()] += scores.sum(chosen);
-            metrics[Figure.LOGP_REJECTED.ordinal()] += scores.sum(rejected);
+            metrics[Metric.PAIRS.ordinal()]++;
+            metrics[Metric.REWARD_CHOSEN.ordinal()] += settings.beta() * chosenLogRatio;
+            metrics[Metric.REWARD_REJECTED.ordinal()] += settings.beta() * rejectedLogRatio;
+            metrics[Metric.ORDERED.ordinal()] += chosenLogRatio > rejectedLogRatio ? 1 : 0;
+            metrics[Metric.LOGP_CHOSEN.ordinal()] += scores.sum(chosen);
+            metrics[Metric.LOGP_REJECTED.ordinal()] += scores.sum(rejected);
         }
-        return new Weighed(loss, scores.rows() / 2, logProbGradients, new float[logProbGradients.length], metrics);
+        return new LossGradients(
+                loss, scores.rows() / 2, logProbGradients, new float[logProbGradients.length], metrics);
     }
 
     /** The log-ratio of an answer's probability under the policy and the reference. */
-    private double logRatio(Seen scores, int row) {
+    private double logRatio(TokenScores scores, int row) {
         double sum = rounded ? (float) scores.sum(row) : scores.sum(row);
         return (sum - reference[row]) / divisor(scores, row);
     }
 
-    private double divisor(Seen scores, int row) {
+    private double divisor(TokenScores scores, int row) {
         return settings.lengthNormalized() ? Math.max(1, scores.unmasked(row)) : 1;
     }
 
-    private static void fillRow(Seen scores, int row, double weight, float[] gradients) {
+    private static void fillRow(TokenScores scores, int row, double weight, float[] gradients) {
         for (int i = row * scores.length(); i < (row + 1) * scores.length(); i++) {
             gradients[i] = scores.unmasked()[i] ? (float) weight : 0;
         }

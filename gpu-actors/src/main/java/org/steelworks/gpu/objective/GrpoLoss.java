@@ -17,10 +17,10 @@ public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[]
     private static final double MAX_KL = 10;
 
     /**
-     * The indices into {@link Weighed#metrics}. The first four are sums over target tokens. The caller fills in the
+     * The indices into {@link LossGradients#metrics}. The first four are sums over target tokens. The caller fills in the
      * rest from the rewards.
      */
-    public enum Figure {
+    public enum Metric {
         TOKENS,
         KL,
         ENTROPY,
@@ -47,10 +47,10 @@ public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[]
     }
 
     @Override
-    public Weighed evaluate(Seen scores) {
+    public LossGradients evaluate(TokenScores scores) {
         float[] logProbGradients = new float[scores.logProbs().length];
         float[] entropyGradients = new float[logProbGradients.length];
-        double[] metrics = new double[Figure.values().length];
+        double[] metrics = new double[Metric.values().length];
         double loss = 0;
         long targetCount = 0;
         for (int row = 0; row < scores.rows(); row++) {
@@ -70,10 +70,11 @@ public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[]
             }
         }
         long denominator = settings.mean() == ObjectiveSpec.Mean.TOKEN ? targetCount : scores.rows();
-        return new Weighed(loss, denominator, logProbGradients, entropyGradients, metrics);
+        return new LossGradients(loss, denominator, logProbGradients, entropyGradients, metrics);
     }
 
-    private double tokenLoss(Seen scores, int i, double advantage, double weight, float[] gradients, double[] metrics) {
+    private double tokenLoss(
+            TokenScores scores, int i, double advantage, double weight, float[] gradients, double[] metrics) {
         double logProb = scores.logProbs()[i];
         double ratio = oldLogProbs == null ? 1 : StrictMath.exp(logProb - oldLogProbs[i]);
         double clippedRatio = Math.min(Math.max(ratio, 1 - settings.clip()), 1 + settings.clip());
@@ -86,12 +87,12 @@ public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[]
             double kl = referenceRatio - logRatio - 1;
             loss += settings.kl() * Math.min(kl, MAX_KL);
             slope += kl > MAX_KL ? 0 : settings.kl() * (1 - referenceRatio);
-            metrics[Figure.KL.ordinal()] += Math.min(kl, MAX_KL);
+            metrics[Metric.KL.ordinal()] += Math.min(kl, MAX_KL);
         }
         gradients[i] = (float) (weight * slope);
-        metrics[Figure.TOKENS.ordinal()]++;
-        metrics[Figure.ENTROPY.ordinal()] += scores.entropies()[i];
-        metrics[Figure.CLIPPED.ordinal()] += clipped ? 1 : 0;
+        metrics[Metric.TOKENS.ordinal()]++;
+        metrics[Metric.ENTROPY.ordinal()] += scores.entropies()[i];
+        metrics[Metric.CLIPPED.ordinal()] += clipped ? 1 : 0;
         return loss - settings.entropy() * scores.entropies()[i];
     }
 }

@@ -14,7 +14,7 @@ public interface TokenObjective {
      * @param logProbs the log-probability of each target
      * @param entropies the entropy of each distribution, or zeros unless {@link #needsEntropy}
      */
-    record Seen(int rows, int length, boolean[] unmasked, float[] logProbs, float[] entropies) {
+    record TokenScores(int rows, int length, boolean[] unmasked, float[] logProbs, float[] entropies) {
         /** Sums one row's unmasked log-probabilities in fp64. */
         public double sum(int row) {
             double sum = 0;
@@ -43,9 +43,9 @@ public interface TokenObjective {
      * @param entropies the gradient with respect to each entropy
      * @param metrics metric sums for reporting, in an order defined by the objective
      */
-    record Weighed(double loss, long count, float[] logProbGradients, float[] entropies, double[] metrics) {}
+    record LossGradients(double loss, long count, float[] logProbGradients, float[] entropies, double[] metrics) {}
 
-    Weighed evaluate(Seen scores);
+    LossGradients evaluate(TokenScores scores);
 
     /** Whether the loss uses entropies, which take extra time to compute. */
     default boolean needsEntropy() {

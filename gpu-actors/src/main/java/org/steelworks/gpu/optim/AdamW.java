@@ -23,7 +23,8 @@ public final class AdamW {
      * @param firstMoment first moment
      * @param secondMoment second moment
      */
-    public record BucketState(ByteBuffer weight, ByteBuffer gradient, ByteBuffer firstMoment, ByteBuffer secondMoment) {}
+    public record BucketState(
+            ByteBuffer weight, ByteBuffer gradient, ByteBuffer firstMoment, ByteBuffer secondMoment) {}
 
     /**
      * The parameters of one optimizer step.

@@ -64,8 +64,8 @@ final class ActivationPlan {
         long attention = FP32 * (2 * d + heads.heads() + 2) + matmulBytes * 2L * (heads.queryWidth() + heads.kvWidth());
         if (heads.qkNorm()) {
             // query and key before their norm, and its factor for each head
-            attention +=
-                    matmulBytes * (heads.queryWidth() + heads.kvWidth()) + FP32 * (long) (heads.heads() + heads.kvHeads());
+            attention += matmulBytes * (heads.queryWidth() + heads.kvWidth())
+                    + FP32 * (long) (heads.heads() + heads.kvHeads());
         }
         if (spec.hasLora()) {
             // the product with each A
@@ -97,7 +97,9 @@ final class ActivationPlan {
                     // SENet gate and output
                     case RAW -> tokens * matmulBytes * (4 * w + 4 * d);
                     case SOFTMOE_V1 ->
-                        tokens * matmulBytes * (4 * w + 4 * d * spec.feedForward().experts());
+                        tokens
+                                * matmulBytes
+                                * (4 * w + 4 * d * spec.feedForward().experts());
                     case SOFTMOE_V2, SOFTMOE_V3 -> slots(senet);
                 };
     }
@@ -124,7 +126,8 @@ final class ActivationPlan {
         return tokens
                         * Math.max(
                                 FP32 * 3 * d + matmulBytes * (slotted + 3 * d),
-                                FP32 * 4 * d + matmulBytes * 8L * spec.attention().queryWidth())
+                                FP32 * 4 * d
+                                        + matmulBytes * 8L * spec.attention().queryWidth())
                 + fp32CopyBytes(3 * d * w);
     }
 

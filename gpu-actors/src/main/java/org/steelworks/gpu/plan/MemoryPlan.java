@@ -142,7 +142,8 @@ public record MemoryPlan(
             }
         }
         long staging = workers < train.leaves() ? table.longestVector() : 0;
-        return (table.elements() * maxLive + staging) * train.reduceDtype().dtype().bytes();
+        return (table.elements() * maxLive + staging)
+                * train.reduceDtype().dtype().bytes();
     }
 
     /** The maximum number of subtree roots of any member. */

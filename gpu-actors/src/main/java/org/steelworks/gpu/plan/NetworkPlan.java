@@ -38,7 +38,8 @@ public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, i
      * @param busyCores the cores used by a machine's workers
      * @param cores the cores of a machine, which may be fractional if machines share a host
      */
-    public double addedSeconds(TrafficPlan traffic, double stepSeconds, long microBatches, double busyCores, double cores) {
+    public double addedSeconds(
+            TrafficPlan traffic, double stepSeconds, long microBatches, double busyCores, double cores) {
         double seconds = seconds(traffic);
         double delay = seconds - Math.min(seconds / 2, stepSeconds / microBatches * OVERLAP);
         double cpuSeconds = (traffic.gradients() + traffic.results()) * cpuSecondsPerByte * CONTENTION;

@@ -102,10 +102,12 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         // on a busy machine two leaves may be measured as faster than one
         double leafSeconds = Math.max(times.baseline() / 100, times.twoLeaves() - times.baseline());
         double secondsPerParameter = Math.max(0, times.baseline() - leafSeconds) / baselineParameters;
-        double layerSeconds =
-                withoutUpdate(times.twoLayers() - times.baseline(), secondsPerParameter * (parameters(model, 2, shape.smallVocab()) - baselineParameters));
-        double vocabularySeconds =
-                withoutUpdate(times.largeVocab() - times.baseline(), secondsPerParameter * (parameters(model, 1, shape.largeVocab()) - baselineParameters));
+        double layerSeconds = withoutUpdate(
+                times.twoLayers() - times.baseline(),
+                secondsPerParameter * (parameters(model, 2, shape.smallVocab()) - baselineParameters));
+        double vocabularySeconds = withoutUpdate(
+                times.largeVocab() - times.baseline(),
+                secondsPerParameter * (parameters(model, 1, shape.largeVocab()) - baselineParameters));
         int difference = Math.max(1, shape.largeVocab() - shape.smallVocab());
         double secondsPerVocabRow = vocabularySeconds / difference;
         double base = Math.max(0, leafSeconds - layerSeconds - secondsPerVocabRow * shape.smallVocab());
@@ -114,7 +116,8 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         double layerScale = tokens * computed.layers() * flops(model, length) / flops(model, shape.length());
         double forward = tokens * (computed.layers() * base + computed.head() * secondsPerVocabRow * model.vocabSize())
                 + layerScale * layerSeconds * model.layers();
-        double recomputeSeconds = layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD;
+        double recomputeSeconds =
+                layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD;
         double microBatch = forward + recomputeSeconds;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         double held = (1.0 + replicas) / (2.0 * workers);
@@ -125,7 +128,8 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         double step = (leaves * train.accumulate() * microBatch + update) / coreFraction;
 
         long batches = (validationSize.batches() + (long) workers - 1) / workers;
-        double validation = validations(train) * batches * forward * FORWARD * validationSize.length() / length / coreFraction;
+        double validation =
+                validations(train) * batches * forward * FORWARD * validationSize.length() / length / coreFraction;
         double tokensPerStep = (double) train.globalBatch() * length;
         return new PacePlan(step, tokensPerStep / step, validation, train.steps() * step + validation);
     }

@@ -19,7 +19,8 @@ import org.steelworks.core.spec.TrainSpec;
  * @param hasReference whether each worker also holds the initial weights as a reference model
  * @param generated the number of answers generated in one batch, or 0 without rollouts
  */
-record PassShape(int rows, int length, long tokens, long logits, boolean entropies, boolean hasReference, long generated) {
+record PassShape(
+        int rows, int length, long tokens, long logits, boolean entropies, boolean hasReference, long generated) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
@@ -33,7 +34,8 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
             ObjectiveSpec.Grpo grpo = objective.grpo();
             int rows = grpo.completions();
             long answerTokens = (long) rows * grpo.newTokens();
-            long tokens = model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answerTokens;
+            long tokens =
+                    model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answerTokens;
             long generated = (long) rows * RolloutRule.groups(model, train, grpo, train.microBatch());
             return new PassShape(rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, generated);
         }

@@ -46,7 +46,8 @@ public final class BucketReducer implements AutoCloseable {
         this.tree = tree;
         this.roots = roots;
         this.reduced = reduced;
-        this.arithmetic = roots.dtype() == DType.BF16 ? new Bfloat16Mean(tree.leaves()) : new GradientMean(tree.leaves());
+        this.arithmetic =
+                roots.dtype() == DType.BF16 ? new Bfloat16Mean(tree.leaves()) : new GradientMean(tree.leaves());
         this.partBytes = GradientMean.PART * roots.dtype().bytes();
         this.pool = new ReduceThreads(threads);
     }

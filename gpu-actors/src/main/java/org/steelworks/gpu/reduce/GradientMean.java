@@ -113,7 +113,8 @@ public final class GradientMean implements SumArithmetic {
 
     static void requireSameLength(ByteBuffer first, ByteBuffer second) {
         if (first.remaining() != second.remaining() || !first.isDirect() || !second.isDirect()) {
-            throw new IllegalArgumentException("ranges must be direct and equally long, not " + first + " and " + second);
+            throw new IllegalArgumentException(
+                    "ranges must be direct and equally long, not " + first + " and " + second);
         }
     }
 

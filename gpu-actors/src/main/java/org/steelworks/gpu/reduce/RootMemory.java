@@ -28,16 +28,16 @@ import org.steelworks.gpu.tensor.FlatVectors;
  * belongs to an old generation, and is invalidated by renewing the buffer before it is overwritten.
  */
 public final class RootMemory {
-    private record Place(int bucket, LeafTree.Node node) {}
+    private record Key(int bucket, LeafTree.Node node) {}
 
     private final BucketPlan buckets;
     private final DType dtype;
     private final BufferSource source;
     private final Map<LeafTree.Node, FlatVectors> local = new ConcurrentHashMap<>();
-    private final Map<Place, ByteBuffer> inbox = new HashMap<>();
-    private final Map<Place, RemoteItem> remote = new HashMap<>();
+    private final Map<Key, ByteBuffer> inbox = new HashMap<>();
+    private final Map<Key, RemoteItem> remote = new HashMap<>();
     /** The roots that this member summed for its machine. */
-    private final Map<Place, ByteBuffer> sums = new HashMap<>();
+    private final Map<Key, ByteBuffer> sums = new HashMap<>();
 
     private volatile FlatVectors first;
 
@@ -106,7 +106,7 @@ public final class RootMemory {
     public ByteBuffer outgoing(int bucket, LeafTree.Node node) {
         ByteBuffer sum;
         synchronized (this) {
-            sum = sums.get(new Place(bucket, node));
+            sum = sums.get(new Key(bucket, node));
         }
         return sum == null ? local(bucket, node) : view(sum);
     }
@@ -116,36 +116,36 @@ public final class RootMemory {
      * delivered by then.
      */
     synchronized ByteBuffer sumBuffer(int bucket, LeafTree.Node node) {
-        return view(sums.computeIfAbsent(new Place(bucket, node), this::allocate));
+        return view(sums.computeIfAbsent(new Key(bucket, node), this::allocate));
     }
 
     private static ByteBuffer view(ByteBuffer memory) {
         return memory.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    private ByteBuffer allocate(Place key) {
+    private ByteBuffer allocate(Key key) {
         return AlignedBuffers.allocate(bytesOf(key.bucket));
     }
 
     /** Stores a reference to a remote root instead of a copy. */
     public synchronized void putRemote(int bucket, LeafTree.Node node, RemoteItem root) {
-        remote.put(new Place(bucket, node), root);
+        remote.put(new Key(bucket, node), root);
     }
 
     /** Returns the reference to a remote root, or null if its bytes are in {@link #inbox}. */
     public synchronized RemoteItem remote(int bucket, LeafTree.Node node) {
-        return remote.get(new Place(bucket, node));
+        return remote.get(new Key(bucket, node));
     }
 
     /** Returns the receive buffer for a root. */
     public synchronized ByteBuffer receiveBuffer(int bucket, LeafTree.Node node) {
-        remote.remove(new Place(bucket, node));
+        remote.remove(new Key(bucket, node));
         return inbox(bucket, node);
     }
 
     /** Removes and returns the receive buffers of buckets that this member no longer sums. */
     public synchronized List<ByteBuffer> retainInbox(IntPredicate sumsBucket) {
-        List<Place> unused = inbox.keySet().stream()
+        List<Key> unused = inbox.keySet().stream()
                 .filter(key -> !sumsBucket.test(key.bucket))
                 .toList();
         return unused.stream().map(inbox::remove).toList();
@@ -153,7 +153,7 @@ public final class RootMemory {
 
     /** Returns the bytes of a received root. */
     public synchronized ByteBuffer inbox(int bucket, LeafTree.Node node) {
-        return view(inbox.computeIfAbsent(new Place(bucket, node), this::allocate));
+        return view(inbox.computeIfAbsent(new Key(bucket, node), this::allocate));
     }
 
     /**

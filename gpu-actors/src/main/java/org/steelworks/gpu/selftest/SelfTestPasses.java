@@ -124,7 +124,8 @@ final class SelfTestPasses {
             }
             addResult(leaf);
         }
-        addResult("loss", (float) decoder.loss(shortBatch, weights, loss, () -> false).value());
+        addResult("loss", (float)
+                decoder.loss(shortBatch, weights, loss, () -> false).value());
     }
 
     private void examples() {
@@ -154,14 +155,14 @@ final class SelfTestPasses {
     private void weighted(MicroBatch rows) {
         TokenObjective objective = new TokenObjective() {
             @Override
-            public Weighed evaluate(Seen scores) {
+            public LossGradients evaluate(TokenScores scores) {
                 float[] tokenWeights = new float[scores.unmasked().length];
                 for (int i = 0; i < tokenWeights.length; i++) {
                     tokenWeights[i] = scores.unmasked()[i] ? random.nextFloat() : 0;
                 }
                 addResult("log-probabilities", times(scores.logProbs(), tokenWeights));
                 addResult("entropies", times(scores.entropies(), tokenWeights));
-                return new Weighed(0, 1, tokenWeights, tokenWeights, new double[0]);
+                return new LossGradients(0, 1, tokenWeights, tokenWeights, new double[0]);
             }
 
             @Override

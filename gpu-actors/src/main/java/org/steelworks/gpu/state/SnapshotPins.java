@@ -135,7 +135,7 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     }
 
     @Override
-    public void lend(Bucket bucket, SnapshotSink.Use consumer) throws IOException {
+    public void lend(Bucket bucket, SnapshotSink.BucketConsumer consumer) throws IOException {
         Pin pin;
         synchronized (this) {
             pin = pins.get(bucket.ordinal());

@@ -10,11 +10,11 @@ import org.steelworks.core.bucket.SavedBucket;
 public interface SnapshotSink {
     /** Provides a bucket's state and keeps it pinned during the callback. */
     interface Lender {
-        void lend(Bucket bucket, Use consumer) throws IOException;
+        void lend(Bucket bucket, BucketConsumer consumer) throws IOException;
     }
 
     /** A callback that reads a pinned bucket. */
-    interface Use {
+    interface BucketConsumer {
         void with(ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment) throws IOException;
     }
 

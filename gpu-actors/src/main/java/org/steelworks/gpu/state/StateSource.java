@@ -17,7 +17,8 @@ public interface StateSource {
      * @param secondMoment the second moment, which is null if {@code firstMoment} is
      * @throws IOException if the base is unreadable or corrupt
      */
-    void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment) throws IOException;
+    void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
+            throws IOException;
 
     /**
      * Returns an id for the run's initial weights that is unique on this machine, or empty if there is none. It

@@ -29,9 +29,10 @@ final class CudaLibtorch {
         }
         if (!engine.hasCapability(StandardCapabilities.CUDA) || engine.getGpuCount() == 0) {
             throw new DeviceMissingException(CudaDriver.unavailable()
-                    .map(reason -> "device cuda: this process sees no NVIDIA device; " + reason + ". CUDA_VISIBLE_DEVICES is "
-                            + System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "not set")
-                            + ", and nvidia-smi should list that device. Otherwise use device cpu")
+                    .map(reason ->
+                            "device cuda: this process sees no NVIDIA device; " + reason + ". CUDA_VISIBLE_DEVICES is "
+                                    + System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "not set")
+                                    + ", and nvidia-smi should list that device. Otherwise use device cpu")
                     .orElse("device cuda: the driver has a GPU, but libtorch cannot use it. Check that the driver"
                             + " supports this CUDA version, and that libcudart.so is in LD_LIBRARY_PATH"
                             + " (docs/guides/gpu.md)"));

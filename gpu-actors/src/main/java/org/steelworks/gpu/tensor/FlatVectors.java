@@ -163,8 +163,8 @@ public final class FlatVectors {
      */
     public static FlatVectors repeating(ParameterTable table, DType matrixType, ByteBuffer pattern) {
         List<Integer> sizes = table.vectors().stream()
-                .map(vector ->
-                        Math.toIntExact(vector.length() * type(vector, matrixType).bytes()))
+                .map(vector -> Math.toIntExact(
+                        vector.length() * type(vector, matrixType).bytes()))
                 .toList();
         ByteBuffer memory = AlignedBuffers.allocate(Collections.max(sizes));
         while (memory.hasRemaining()) {

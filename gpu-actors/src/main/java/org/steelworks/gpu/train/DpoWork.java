@@ -89,7 +89,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
     private DpoLoss objective(int[] samples, MicroBatch rows, BooleanSupplier cancelled) {
         double[] reference = PairSample.reference(samples, pairs(samples));
         if (referenceWeights != null) {
-            TokenObjective.Seen scores = decoder.tokenScores(rows, referenceWeights.get(), cancelled);
+            TokenObjective.TokenScores scores = decoder.tokenScores(rows, referenceWeights.get(), cancelled);
             Arrays.setAll(reference, scores::sum);
         }
         return new DpoLoss(setup.objective().dpo(), reference, matchesStoredReference());

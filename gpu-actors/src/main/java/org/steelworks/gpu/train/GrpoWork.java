@@ -27,7 +27,7 @@ import org.steelworks.gpu.model.SectionListener;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.Advantages;
 import org.steelworks.gpu.objective.GrpoLoss;
-import org.steelworks.gpu.objective.GrpoLoss.Figure;
+import org.steelworks.gpu.objective.GrpoLoss.Metric;
 
 /**
  * Computes GRPO micro-batches: generates answers to each prompt, scores them and backpropagates the loss. The answers
@@ -113,7 +113,10 @@ record GrpoWork(
     }
 
     private List<List<Answer>> generate(
-            List<int[]> samples, IntFunction<List<Sampling>> samplings, DeviceVectors weights, BooleanSupplier cancelled) {
+            List<int[]> samples,
+            IntFunction<List<Sampling>> samplings,
+            DeviceVectors weights,
+            BooleanSupplier cancelled) {
         List<Rollouts.Group> groups = IntStream.range(0, samples.size())
                 .mapToObj(i -> new Rollouts.Group(PromptSample.prompt(samples.get(i)), samplings.apply(i)))
                 .toList();
@@ -142,7 +145,8 @@ record GrpoWork(
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
         double[] advantages = Advantages.of(rewards, settings.scaled());
         boolean zeroGradient = hasZeroGradient(rewards);
-        MicroBatch rows = zeroGradient ? rows(Arrays.copyOf(prompt, 1), firstTokens(completions)) : rows(prompt, completions);
+        MicroBatch rows =
+                zeroGradient ? rows(Arrays.copyOf(prompt, 1), firstTokens(completions)) : rows(prompt, completions);
         float[] referenceLogProbs = reference == null
                 ? null
                 : decoder.tokenScores(rows, reference.get(), cancelled).logProbs();
@@ -158,9 +162,9 @@ record GrpoWork(
             loss = withAllTokens(loss, completions);
         }
         addRewardMetrics(loss.figures(), rewards, judged);
-        double[] digest =
-                AnswerDigest.words(sampleIndex, completions.stream().map(Answer::ids).toList(), rewards);
-        System.arraycopy(digest, 0, loss.figures(), Figure.DIGEST.ordinal(), digest.length);
+        double[] digest = AnswerDigest.words(
+                sampleIndex, completions.stream().map(Answer::ids).toList(), rewards);
+        System.arraycopy(digest, 0, loss.figures(), Metric.DIGEST.ordinal(), digest.length);
         listener.onAnswered(
                 answered(sampleIndex, judge.prompt(prompt, PromptSample.row(sample)), completions, judged, advantages));
         return loss;
@@ -185,8 +189,9 @@ record GrpoWork(
 
     /** The tokens that were not computed still count in the step's mean. */
     private MicroBatchLoss withAllTokens(MicroBatchLoss loss, List<Answer> completions) {
-        long tokens = completions.stream().mapToLong(answer -> answer.ids().length).sum();
-        loss.figures()[Figure.TOKENS.ordinal()] = tokens;
+        long tokens =
+                completions.stream().mapToLong(answer -> answer.ids().length).sum();
+        loss.figures()[Metric.TOKENS.ordinal()] = tokens;
         boolean byToken = setup.objective().grpo().mean() == ObjectiveSpec.Mean.TOKEN;
         return new MicroBatchLoss(loss.value(), loss.sum(), byToken ? tokens : loss.targets(), loss.figures());
     }
@@ -220,7 +225,10 @@ record GrpoWork(
     }
 
     private static MicroBatch rows(int[] prompt, List<Answer> completions) {
-        int maxLength = completions.stream().mapToInt(answer -> answer.ids().length).max().orElse(0);
+        int maxLength = completions.stream()
+                .mapToInt(answer -> answer.ids().length)
+                .max()
+                .orElse(0);
         int width = prompt.length + maxLength + 1;
         int[] rows = new int[completions.size() * width];
         Arrays.fill(rows, MarkedToken.padding(0));
@@ -240,18 +248,18 @@ record GrpoWork(
         double squares = Arrays.stream(rewards)
                 .map(reward -> (reward - mean) * (reward - mean))
                 .sum();
-        metrics[Figure.PROMPTS.ordinal()] = 1;
-        metrics[Figure.ANSWERS.ordinal()] = rewards.length;
-        metrics[Figure.REWARD.ordinal()] = Arrays.stream(rewards).sum();
-        metrics[Figure.REWARD_STD.ordinal()] = Math.sqrt(squares / Math.max(1, rewards.length - 1));
-        metrics[Figure.EQUAL_GROUPS.ordinal()] = Advantages.allEqual(rewards) ? 1 : 0;
+        metrics[Metric.PROMPTS.ordinal()] = 1;
+        metrics[Metric.ANSWERS.ordinal()] = rewards.length;
+        metrics[Metric.REWARD.ordinal()] = Arrays.stream(rewards).sum();
+        metrics[Metric.REWARD_STD.ordinal()] = Math.sqrt(squares / Math.max(1, rewards.length - 1));
+        metrics[Metric.EQUAL_GROUPS.ordinal()] = Advantages.allEqual(rewards) ? 1 : 0;
         for (int i = 0; i < judged.size(); i++) {
-            Figure verdict =
+            Metric verdict =
                     switch (judged.get(i).verdict()) {
-                        case RIGHT -> Figure.RIGHT;
-                        case WRONG -> Figure.WRONG;
-                        case NO_ANSWER -> Figure.NO_ANSWER;
-                        case CUT_OFF -> Figure.CUT_OFF;
+                        case RIGHT -> Metric.RIGHT;
+                        case WRONG -> Metric.WRONG;
+                        case NO_ANSWER -> Metric.NO_ANSWER;
+                        case CUT_OFF -> Metric.CUT_OFF;
                     };
             metrics[verdict.ordinal()]++;
         }

@@ -162,7 +162,7 @@ public final class LeafComputation implements AutoCloseable {
     }
 
     /** Forwards one micro-batch's section hooks. A leaf's gradient is complete only in its last micro-batch. */
-    private record Follower(RootListener listener, IntConsumer onSectionComplete) implements SectionListener {
+    private record SectionHooks(RootListener listener, IntConsumer onSectionComplete) implements SectionListener {
         @Override
         public void onGradient(int section) {
             onSectionComplete.accept(section);
@@ -280,7 +280,7 @@ public final class LeafComputation implements AutoCloseable {
                                 + (long) i * train.microBatch(),
                         part,
                         new GradientTarget(gradient, i > 0, share),
-                        new Follower(listener, i == train.accumulate() - 1 ? onSectionComplete : section -> {}),
+                        new SectionHooks(listener, i == train.accumulate() - 1 ? onSectionComplete : section -> {}),
                         cancelled);
                 metrics = metrics.length == 0 ? result.figures().clone() : added(metrics, result.figures());
                 sum += result.value();

@@ -51,7 +51,8 @@ final class RolloutBatch implements AutoCloseable {
         void sample(ByteBuffer logits, int row) {
             float[] rowLogits = new float[vocabSize];
             logits.asFloatBuffer().get(row * vocabSize, rowLogits);
-            tokens[length] = SamplingRule.next(rowLogits, Arrays.copyOf(tokens, length), sampling, length - promptLength);
+            tokens[length] =
+                    SamplingRule.next(rowLogits, Arrays.copyOf(tokens, length), sampling, length - promptLength);
             length++;
         }
 
@@ -69,7 +70,11 @@ final class RolloutBatch implements AutoCloseable {
     }
 
     RolloutBatch(
-            SteelDecoder decoder, DeviceVectors weights, int newTokens, Set<Integer> stopIds, BooleanSupplier cancelled) {
+            SteelDecoder decoder,
+            DeviceVectors weights,
+            int newTokens,
+            Set<Integer> stopIds,
+            BooleanSupplier cancelled) {
         this.decoder = decoder;
         this.weights = weights;
         this.newTokens = newTokens;

@@ -17,11 +17,11 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Decoder;
+import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.TorchDecoder;
 import org.steelworks.gpu.generate.VectorDecoder;
-import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.RolloutRule;
@@ -66,7 +66,8 @@ final class Rollouts implements AutoCloseable {
         if (!setup.arithmetic().batchesRollouts()) {
             // each answer prefills the prompt separately, and the batch size stays fixed when answers finish
             return groups.stream()
-                    .map(group -> generateBatch(new TorchDecoder(decoder, weights, 0), List.of(group), stopIds, cancelled)
+                    .map(group -> generateBatch(
+                                    new TorchDecoder(decoder, weights, 0), List.of(group), stopIds, cancelled)
                             .get(0))
                     .toList();
         }
@@ -128,14 +129,18 @@ final class Rollouts implements AutoCloseable {
             Decoder<?> batchDecoder, List<Group> groups, Set<Integer> stopIds, BooleanSupplier cancelled) {
         int maxNewTokens = setup.objective().grpo().newTokens();
         int rows = groups.stream().mapToInt(group -> group.samplings.size()).sum();
-        List<List<Written>> collectors = new ArrayList<>();
+        List<List<AnswerCollector>> collectors = new ArrayList<>();
         try (BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, rows)) {
             for (Group group : groups) {
-                List<Written> groupCollectors =
-                        Stream.generate(Written::new).limit(group.samplings.size()).toList();
+                List<AnswerCollector> groupCollectors = Stream.generate(AnswerCollector::new)
+                        .limit(group.samplings.size())
+                        .toList();
                 for (int i = 0; i < groupCollectors.size(); i++) {
                     generator.begin(
-                            group.prompt, new Generator.Request(maxNewTokens, group.samplings.get(i), stopIds), groupCollectors.get(i), cancelled);
+                            group.prompt,
+                            new Generator.Request(maxNewTokens, group.samplings.get(i), stopIds),
+                            groupCollectors.get(i),
+                            cancelled);
                 }
                 collectors.add(groupCollectors);
             }
@@ -144,7 +149,7 @@ final class Rollouts implements AutoCloseable {
             }
         }
         return collectors.stream()
-                .map(group -> group.stream().map(Written::answer).toList())
+                .map(group -> group.stream().map(AnswerCollector::answer).toList())
                 .toList();
     }
 
@@ -156,7 +161,7 @@ final class Rollouts implements AutoCloseable {
     }
 
     /** Collects the tokens of one answer. */
-    private static final class Written implements WritingListener {
+    private static final class AnswerCollector implements GenerationListener {
         private final IntStream.Builder ids = IntStream.builder();
         private boolean ended;
         private RuntimeException failure;
@@ -168,8 +173,8 @@ final class Rollouts implements AutoCloseable {
         }
 
         @Override
-        public void onEnd(Completion.End reason) {
-            ended = reason == Completion.End.STOP_TOKEN;
+        public void onEnd(Completion.FinishReason reason) {
+            ended = reason == Completion.FinishReason.STOP_TOKEN;
         }
 
         @Override

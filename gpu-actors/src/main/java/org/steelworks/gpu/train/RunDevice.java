@@ -55,7 +55,7 @@ import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.GpuProbe;
-import org.steelworks.gpu.tensor.HostPages;
+import org.steelworks.gpu.tensor.PinnedMemory;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
@@ -96,7 +96,7 @@ public final class RunDevice implements AutoCloseable {
     private volatile AnswerListener listener = AnswerListener.NONE;
 
     private final CausalLmLoss validationLoss;
-    private final HostPages pages;
+    private final PinnedMemory pages;
     private final KernelLibrary compute;
     private final TrainSpec.Precision precision;
     /** Kernels that were opened for this run alone; null if there are none. */
@@ -109,7 +109,11 @@ public final class RunDevice implements AutoCloseable {
      * @throws DeviceMissingException if the device is missing or cannot compute this run
      */
     public static RunDevice open(
-            KernelLibrary host, RunSetup setup, StateSource source, BufferSource gradients, RewardFunction rewardFunction) {
+            KernelLibrary host,
+            RunSetup setup,
+            StateSource source,
+            BufferSource gradients,
+            RewardFunction rewardFunction) {
         Placement placement = Placement.of(setup.train().device());
         if (placement == host.memory().placement()) {
             return new RunDevice(host, host, setup, source, gradients, rewardFunction);
@@ -165,7 +169,7 @@ public final class RunDevice implements AutoCloseable {
         this.fingerprint = fingerprint(host, compute, setup);
         this.narrowing = new WeightNarrowing(host);
         this.memory = new RunMemory(table, train.precision());
-        this.pages = HostPages.of(compute.memory().placement());
+        this.pages = PinnedMemory.of(compute.memory().placement());
         memory.computeWeights().buffers().forEach(pages::pin);
         DType sums = train.reduceDtype().dtype();
         this.widening = new GradientWidening(host, sums);
@@ -241,7 +245,10 @@ public final class RunDevice implements AutoCloseable {
         Supplier<DeviceVectors> referenceWeights = setup.objective().needsStartingWeights() ? reference::weights : null;
         return setup.objective()
                 .method()
-                .match(sft -> nextToken.get(), dpo -> dpoWork(setup, referenceWeights), grpo -> grpoWork(setup, referenceWeights));
+                .match(
+                        sft -> nextToken.get(),
+                        dpo -> dpoWork(setup, referenceWeights),
+                        grpo -> grpoWork(setup, referenceWeights));
     }
 
     private LeafWork dpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
@@ -251,7 +258,8 @@ public final class RunDevice implements AutoCloseable {
 
     private LeafWork grpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
         Rollouts rollouts = new Rollouts(decoder, setup, compute.threads());
-        this.grpo = new GrpoWork(decoder, setup, rollouts, rewardFunction, referenceWeights, prompt -> listener.onAnswered(prompt));
+        this.grpo = new GrpoWork(
+                decoder, setup, rollouts, rewardFunction, referenceWeights, prompt -> listener.onAnswered(prompt));
         return grpo;
     }
 
@@ -343,7 +351,7 @@ public final class RunDevice implements AutoCloseable {
         int[] tokens = dpo == null ? sample : PairSample.rows(sample, 1);
         int width = tokens.length / count;
         MicroBatch batch = markedTokens ? MicroBatch.ofRows(tokens, count) : MicroBatch.ofBlocks(tokens, 1, width - 1);
-        TokenObjective.Seen scores = decoder.tokenScores(batch, weights, () -> false);
+        TokenObjective.TokenScores scores = decoder.tokenScores(batch, weights, () -> false);
         for (int i = 0; i < count * scores.length(); i++) {
             int target = i / scores.length() * width + i % scores.length() + 1;
             if (scores.unmasked()[i] && tokens[target] != ignoreIndex) {

@@ -22,9 +22,8 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
             BooleanSupplier cancelled) {
         int batch = sampleIndices.length;
         boolean isSft = setup.objective() != null;
-        MicroBatch rows = isSft
-                ? MicroBatch.ofRows(samples, batch)
-                : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
+        MicroBatch rows =
+                isSft ? MicroBatch.ofRows(samples, batch) : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
         // runs without an adapter keep their padding, so that their stored steps stay bit-exact
         if (isSft && setup.model().hasLora() && !decoder.mixesPositions()) {
             rows = rows.joined();

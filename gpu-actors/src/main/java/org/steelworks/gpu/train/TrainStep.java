@@ -67,6 +67,8 @@ public final class TrainStep {
             throw new IllegalStateException("step " + step + " lost a locally computed gradient");
         }
         boolean digestDue = step % spec.weightsDigestEvery() == 0;
-        return digestDue ? decision.withWeightsDigest(spec.digestFold().apply(device.digestWeights(buckets))) : decision;
+        return digestDue
+                ? decision.withWeightsDigest(spec.digestFold().apply(device.digestWeights(buckets)))
+                : decision;
     }
 }

@@ -26,7 +26,16 @@ interface Kernels {
 
     /** Multiplies up to {@link #tileRows} rows with the panel that starts at word {@code offset}. */
     void tile(
-            int[] panel, int offset, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride);
+            int[] panel,
+            int offset,
+            int inputs,
+            float[] x,
+            int x0,
+            int xStride,
+            int rows,
+            float[] y,
+            int y0,
+            int yStride);
 
     /** Multiplies one row with two panels. They may be the same, with the same outputs. */
     void pair(int[] first, int[] second, int offset, int inputs, float[] x, int x0, float[] y, int y0, int y1);
@@ -36,7 +45,16 @@ interface Kernels {
 
     /** Multiplies any number of rows with a panel. */
     default void multiply(
-            int[] panel, int offset, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
+            int[] panel,
+            int offset,
+            int inputs,
+            float[] x,
+            int x0,
+            int xStride,
+            int rows,
+            float[] y,
+            int y0,
+            int yStride) {
         for (int row = 0; row < rows; row += tileRows()) {
             int count = Math.min(tileRows(), rows - row);
             int to = y0 + row * yStride;

@@ -33,7 +33,8 @@ final class PagedAttention {
      * @param position the first token's position. The cache must already hold the keys and values of all the tokens.
      * @param offset the offset of the first token's row in {@code heads}
      */
-    void attend(PagedCache cache, int layer, int keyHead, int position, int tokens, float[] heads, int offset, int stride) {
+    void attend(
+            PagedCache cache, int layer, int keyHead, int position, int tokens, float[] heads, int offset, int stride) {
         Kernels kernels = KernelChoice.current(WeightFormat.FP32);
         int rows = tokens * group;
         int first = offset + keyHead * group * headSize;

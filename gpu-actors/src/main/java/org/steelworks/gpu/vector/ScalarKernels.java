@@ -14,7 +14,16 @@ record ScalarKernels(WeightFormat format) implements Kernels {
 
     @Override
     public void tile(
-            int[] panel, int offset, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
+            int[] panel,
+            int offset,
+            int inputs,
+            float[] x,
+            int x0,
+            int xStride,
+            int rows,
+            float[] y,
+            int y0,
+            int yStride) {
         row(panel, offset, inputs, x, x0, y, y0);
     }
 

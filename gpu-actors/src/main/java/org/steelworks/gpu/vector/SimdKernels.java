@@ -37,7 +37,16 @@ final class SimdKernels implements Kernels {
 
     @Override
     public void tile(
-            int[] panel, int offset, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
+            int[] panel,
+            int offset,
+            int inputs,
+            float[] x,
+            int x0,
+            int xStride,
+            int rows,
+            float[] y,
+            int y0,
+            int yStride) {
         // Rows beyond the last one repeat it.
         int x1 = x0 + Math.min(1, rows - 1) * xStride;
         int y1 = y0 + Math.min(1, rows - 1) * yStride;

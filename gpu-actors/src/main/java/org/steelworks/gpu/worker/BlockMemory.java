@@ -9,12 +9,12 @@ import org.steelworks.core.leaf.LeafRange;
 
 /** Stores received tokens by step and leaf. Its size is bounded by the prefetch window. */
 final class BlockMemory {
-    private record Place(long step, int leaf) {}
+    private record Key(long step, int leaf) {}
 
     private final int leafTokens;
-    private final Map<Place, ByteBuffer> arriving =
+    private final Map<Key, ByteBuffer> arriving =
             new TreeMap<>((a, b) -> a.step != b.step ? Long.compare(a.step, b.step) : Integer.compare(a.leaf, b.leaf));
-    private final Map<Place, int[]> present = new ConcurrentHashMap<>();
+    private final Map<Key, int[]> present = new ConcurrentHashMap<>();
     private long first;
     private long last = -1;
     private LeafRange leaves = new LeafRange(0, 0);
@@ -32,17 +32,17 @@ final class BlockMemory {
         arriving.keySet().removeIf(key -> !inWindow(key));
     }
 
-    private boolean inWindow(Place key) {
+    private boolean inWindow(Key key) {
         return key.step >= first && key.step <= last && leaves.contains(key.leaf);
     }
 
     boolean has(long step, int leaf) {
-        return present.containsKey(new Place(step, leaf));
+        return present.containsKey(new Key(step, leaf));
     }
 
     /** Returns the receive buffer for a leaf's tokens, or null if they are not needed or have the wrong size. */
     ByteBuffer destination(long step, int leaf, int bytes) {
-        Place key = new Place(step, leaf);
+        Key key = new Key(step, leaf);
         if (!inWindow(key) || present.containsKey(key) || bytes != leafTokens * Integer.BYTES) {
             return null;
         }
@@ -52,7 +52,7 @@ final class BlockMemory {
 
     /** Marks a leaf's tokens as fully received. Returns false if they are no longer needed. */
     boolean complete(long step, int leaf) {
-        Place key = new Place(step, leaf);
+        Key key = new Key(step, leaf);
         ByteBuffer bytes = arriving.remove(key);
         if (bytes == null) {
             return false;
@@ -65,6 +65,6 @@ final class BlockMemory {
 
     /** Returns a leaf's tokens, or null if they are not in memory. Thread-safe. */
     int[] find(long step, int leaf) {
-        return present.get(new Place(step, leaf));
+        return present.get(new Key(step, leaf));
     }
 }

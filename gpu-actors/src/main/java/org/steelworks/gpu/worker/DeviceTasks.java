@@ -84,7 +84,8 @@ final class DeviceTasks {
         this.agent = agent;
         this.report = report;
         this.fatal = fatal;
-        this.sections = runDevice.memory().buckets().bySection(runDevice.memory().table());
+        this.sections =
+                runDevice.memory().buckets().bySection(runDevice.memory().table());
     }
 
     /** @param arrived how many items and parts of items have arrived so far */

@@ -57,7 +57,9 @@ final class FrameItems {
                 finite,
                 halves(prepared.weightsDigests()),
                 prepared.validation().firstBatch(),
-                prepared.validation().losses().stream().mapToDouble(loss -> loss).toArray(),
+                prepared.validation().losses().stream()
+                        .mapToDouble(loss -> loss)
+                        .toArray(),
                 prepared.leaves().figures());
     }
 

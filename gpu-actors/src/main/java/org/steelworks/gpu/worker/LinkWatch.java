@@ -63,7 +63,9 @@ final class LinkWatch {
         inboundOpen = reached;
         everConnected |= reached && feedReads;
         shortage = memoryShortage;
-        waitedNs = memoryShortage.isEmpty() && (needsNoNetwork || everConnected) ? 0 : waitedNs + Math.min(nowNs - updatedNs, MAX_UPDATE_GAP_NS);
+        waitedNs = memoryShortage.isEmpty() && (needsNoNetwork || everConnected)
+                ? 0
+                : waitedNs + Math.min(nowNs - updatedNs, MAX_UPDATE_GAP_NS);
         updatedNs = nowNs;
     }
 

@@ -94,7 +94,11 @@ final class PeerExchange {
         for (int b = 0; selfIndex >= 0 && b < generation.buckets(); b++) {
             // for a single reader, a stream copies no more than shared memory does
             shared.set(
-                    b, exchange.weightsReceivers(selfIndex, b).stream().filter(this::isLocal).count() > 1);
+                    b,
+                    exchange.weightsReceivers(selfIndex, b).stream()
+                                    .filter(this::isLocal)
+                                    .count()
+                            > 1);
         }
         sharedWeights.enterGeneration(shared);
     }
@@ -347,7 +351,8 @@ final class PeerExchange {
         runDevice.memory().firstMoment(bucket).put(0, state, bytes, bytes);
         runDevice.memory().secondMoment(bucket).put(0, state, 2 * bytes, bytes);
         if (narrowed && !computing) {
-            Bfloat16.narrow(runDevice.memory().weight(bucket), runDevice.memory().computeWeight(bucket));
+            Bfloat16.narrow(
+                    runDevice.memory().weight(bucket), runDevice.memory().computeWeight(bucket));
         }
     }
 }

@@ -90,7 +90,8 @@ final class StepEngine implements StepPort {
                 self, StepSpecs.of(setup, runDevice.memory().buckets().size()), this);
         this.tasks = new DeviceTasks(setup, device, runDevice, blocks, machine, agent, this::report, fatal);
         this.peers = new PeerExchange(setup.run().tag(), self, plane, runDevice, machine, this::report);
-        runDevice.setAnswerListener(prompt -> coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
+        runDevice.setAnswerListener(prompt ->
+                coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
     }
 
     StepMachine machine() {
@@ -101,7 +102,12 @@ final class StepEngine implements StepPort {
     WorkerProtocol.Offered offer() {
         boolean idle = machine.phase() == StepMachine.Phase.IDLE || machine.phase() == StepMachine.Phase.STOPPED;
         return new WorkerProtocol.Offered(
-                setup.run(), self, runDevice.fingerprint(), plane.endpoint(), idle ? 0 : machine.generation(), peakFlops);
+                setup.run(),
+                self,
+                runDevice.fingerprint(),
+                plane.endpoint(),
+                idle ? 0 : machine.generation(),
+                peakFlops);
     }
 
     // ---- from the coordinator
@@ -134,7 +140,10 @@ final class StepEngine implements StepPort {
         BitSet readByOthers = new BitSet();
         for (int b = 0; b < generation.buckets(); b++) {
             readByOthers.set(
-                    b, selfIndex >= 0 && exchange.reducedReceivers(selfIndex, b).stream().anyMatch(holder -> isLocal(endpoints.get(holder))));
+                    b,
+                    selfIndex >= 0
+                            && exchange.reducedReceivers(selfIndex, b).stream()
+                                    .anyMatch(holder -> isLocal(endpoints.get(holder))));
         }
         runDevice.reduced().enterGeneration(readByOthers);
     }
@@ -198,7 +207,8 @@ final class StepEngine implements StepPort {
 
     @Override
     public void validate(long generation, long step, LeafRange batches) {
-        tasks.validate(generation, step, batches, missing -> peers.requestBlocks(generation, missing, ValidationRun.STEP));
+        tasks.validate(
+                generation, step, batches, missing -> peers.requestBlocks(generation, missing, ValidationRun.STEP));
     }
 
     @Override
@@ -235,9 +245,10 @@ final class StepEngine implements StepPort {
         Generation generation = machine.plan().generation();
         ExchangePlan exchange = new ExchangePlan(generation, tree);
         int selfIndex = machine.index();
-        tasks.release(runDevice.roots()
-                .retainInbox(b ->
-                        generation.primary(b) == selfIndex || !exchange.sums(selfIndex, b).isEmpty()));
+        tasks.release(runDevice
+                .roots()
+                .retainInbox(b -> generation.primary(b) == selfIndex
+                        || !exchange.sums(selfIndex, b).isEmpty()));
     }
 
     @Override

@@ -211,8 +211,8 @@ public final class WorkerEngine implements AutoCloseable {
         // free the previous run's gradients
         plane.reclaimMemory();
         DeviceThread.useThreads(setup.threadsOn(settings.threads()));
-        RunDevice runDevice =
-                RunDevice.open(host, setup, new CountedSource(parts.source(setup)), plane.memory(), parts.rewardFunction(setup));
+        RunDevice runDevice = RunDevice.open(
+                host, setup, new CountedSource(parts.source(setup)), plane.memory(), parts.rewardFunction(setup));
         try {
             double peakFlops = runDevice.peakFlops();
             runDevice.reserve();
@@ -254,7 +254,16 @@ public final class WorkerEngine implements AutoCloseable {
         snapshots = new SnapshotWriter(
                 runDevice.pins(), parts.sink(setup, member.worker().toString()), loop::execute);
         engine = new StepEngine(
-                setup, member, plane, device, runDevice, snapshots, loop::execute, coordinator, fatal, opened.peakFlops);
+                setup,
+                member,
+                plane,
+                device,
+                runDevice,
+                snapshots,
+                loop::execute,
+                coordinator,
+                fatal,
+                opened.peakFlops);
         offeredNs = System.nanoTime();
         coordinator.send(engine.offer());
     }

@@ -28,11 +28,11 @@ class BatchGeneratorTest {
     private static final long CACHE_BYTES = 1 << 28;
 
     /** Records the events of one sequence. */
-    private static class Heard implements WritingListener {
+    private static class Recorder implements GenerationListener {
         private final List<String> bits = new ArrayList<>();
         private final List<TopLogProbs> prompt = new ArrayList<>();
         private final List<Integer> ids = new ArrayList<>();
-        private Completion.End end;
+        private Completion.FinishReason end;
         private RuntimeException failure;
 
         @Override
@@ -44,7 +44,7 @@ class BatchGeneratorTest {
         @Override
         public boolean onToken(Completion.Token token) {
             ids.add(token.id());
-            bits.add(token.id() + " " + token.alternatives().map(Heard::bits).orElse(""));
+            bits.add(token.id() + " " + token.alternatives().map(Recorder::bits).orElse(""));
             return true;
         }
 
@@ -53,7 +53,7 @@ class BatchGeneratorTest {
         }
 
         @Override
-        public void onEnd(Completion.End reason) {
+        public void onEnd(Completion.FinishReason reason) {
             end = reason;
         }
 
@@ -101,11 +101,11 @@ class BatchGeneratorTest {
         return new Generator.Request(5 + 3 * number, sampling, Set.of(), 2, promptAlternatives);
     }
 
-    private static List<Heard> generate(BatchGenerator<?> generator, int promptAlternatives, int... numbers) {
+    private static List<Recorder> generate(BatchGenerator<?> generator, int promptAlternatives, int... numbers) {
         List<int[]> prompts = prompts();
-        List<Heard> recorded = new ArrayList<>();
+        List<Recorder> recorded = new ArrayList<>();
         for (int number : numbers) {
-            Heard recorder = new Heard();
+            Recorder recorder = new Recorder();
             recorded.add(recorder);
             generator.begin(prompts.get(number), request(number, promptAlternatives), recorder, () -> false);
         }
@@ -130,18 +130,19 @@ class BatchGeneratorTest {
             List<List<String>> unbatched = new ArrayList<>();
             for (int number = 0; number < prompts().size(); number++) {
                 try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), ROWS)) {
-                    Heard recorded = generate(generator, 1, number).get(0);
+                    Recorder recorded = generate(generator, 1, number).get(0);
                     assertThat(recorded.failure).isNull();
-                    assertThat(recorded.end).isEqualTo(Completion.End.LENGTH);
+                    assertThat(recorded.end).isEqualTo(Completion.FinishReason.LENGTH);
                     assertThat(recorded.ids).hasSize(5 + 3 * number);
                     unbatched.add(recorded.bits);
                 }
             }
             // use a different order and a prefix cache, which the second round hits
-            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), ROWS)) {
+            try (BatchGenerator<?> generator =
+                    new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), ROWS)) {
                 int[] order = {6, 2, 5, 4, 0, 7, 3, 1};
                 for (int round = 0; round < 2; round++) {
-                    List<Heard> batched = generate(generator, 1, order);
+                    List<Recorder> batched = generate(generator, 1, order);
                     for (int i = 0; i < order.length; i++) {
                         assertThat(batched.get(i).bits).isEqualTo(unbatched.get(order[i]));
                     }
@@ -157,14 +158,15 @@ class BatchGeneratorTest {
         weights.fill(PackedWeights.Source.of(TinyModels.weights("raw_raw_gqa2")));
         try (VectorModel oneThread = new VectorModel(weights, 1);
                 VectorModel threeThreads = new VectorModel(weights, 3)) {
-            List<Heard> unbatched = IntStream.range(0, prompts().size())
-                    .mapToObj(number -> generate(new BatchGenerator<>(new VectorDecoder(oneThread, 0), 1), scored, number)
-                            .get(0))
+            List<Recorder> unbatched = IntStream.range(0, prompts().size())
+                    .mapToObj(
+                            number -> generate(new BatchGenerator<>(new VectorDecoder(oneThread, 0), 1), scored, number)
+                                    .get(0))
                     .toList();
             BatchGenerator<?> generator = new BatchGenerator<>(new VectorDecoder(threeThreads, CACHE_BYTES), 5);
             int[] order = {6, 2, 5, 5, 4, 0, 7, 3, 1, 7};
             for (int round = 0; round < 2; round++) {
-                List<Heard> batched = generate(generator, scored, order);
+                List<Recorder> batched = generate(generator, scored, order);
                 for (int i = 0; i < order.length; i++) {
                     assertThat(batched.get(i).ids).hasSize(5 + 3 * order[i]);
                     assertThat(batched.get(i).prompt)
@@ -179,8 +181,9 @@ class BatchGeneratorTest {
     void shouldScoreAPromptLikeASingleForwardPass() {
         withModel("raw_raw_gqa2", (decoder, weights) -> {
             SequenceScores scores = new SequenceScores(decoder, weights);
-            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), ROWS)) {
-                List<Heard> recorded = generate(generator, 1, 5, 4);
+            try (BatchGenerator<?> generator =
+                    new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), ROWS)) {
+                List<Recorder> recorded = generate(generator, 1, 5, 4);
                 for (int i = 0; i < recorded.size(); i++) {
                     int[] prompt = prompts().get(5 - i);
                     float[] expected =
@@ -229,9 +232,9 @@ class BatchGeneratorTest {
                 for (int number = 0; number < 6; number++) {
                     int length = number == 5 ? 4 : 100;
                     int name = number;
-                    Heard recorded = new Heard() {
+                    Recorder recorded = new Recorder() {
                         @Override
-                        public void onEnd(Completion.End reason) {
+                        public void onEnd(Completion.FinishReason reason) {
                             finished.add(name);
                         }
                     };
@@ -257,8 +260,8 @@ class BatchGeneratorTest {
     void shouldCancelASequenceWithoutAffectingOthers() {
         withModel("raw_raw", (decoder, weights) -> {
             try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), 2)) {
-                Heard cancelled = new Heard();
-                Heard continuing = new Heard();
+                Recorder cancelled = new Recorder();
+                Recorder continuing = new Recorder();
                 Generator.Request request = new Generator.Request(20, Sampling.GREEDY, Set.of());
                 generator.begin(new int[] {1, 2}, request, cancelled, () -> cancelled.ids.size() >= 5);
                 generator.begin(new int[] {3}, request, continuing, () -> false);
@@ -268,7 +271,7 @@ class BatchGeneratorTest {
                 assertThat(cancelled.ids).hasSize(5);
                 assertThat(cancelled.failure).isInstanceOf(ComputeCancelled.class);
                 assertThat(continuing.ids).hasSize(20);
-                Heard unfinished = new Heard();
+                Recorder unfinished = new Recorder();
                 generator.begin(new int[] {3}, request, unfinished, () -> false);
                 generator.advance();
                 generator.close();

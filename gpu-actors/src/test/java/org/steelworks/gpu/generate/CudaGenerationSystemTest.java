@@ -88,7 +88,8 @@ class CudaGenerationSystemTest {
             });
         }
         for (int i = 0; i < 2; i++) {
-            assertThat(relativeError(results.get(1).get(i), results.get(0).get(i))).isLessThan(tolerance);
+            assertThat(relativeError(results.get(1).get(i), results.get(0).get(i)))
+                    .isLessThan(tolerance);
         }
     }
 
@@ -101,8 +102,9 @@ class CudaGenerationSystemTest {
             List<int[]> prompts = IntStream.range(0, 30)
                     .mapToObj(i -> tokens(i, 1 + random.nextInt(5 + 4 * i)))
                     .toList();
-            List<float[]> expected =
-                    prompts.stream().map(prompt -> unbatchedLogits(decoder, prompt)).toList();
+            List<float[]> expected = prompts.stream()
+                    .map(prompt -> unbatchedLogits(decoder, prompt))
+                    .toList();
             List<SequenceState> open = new ArrayList<>();
             for (int[] prompt : prompts) {
                 open.add(prefilled(decoder, prompt));

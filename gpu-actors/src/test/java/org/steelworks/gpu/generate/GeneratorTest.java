@@ -75,7 +75,7 @@ class GeneratorTest {
                         Generator.TokenListener.ALL,
                         () -> false);
                 assertThat(all.ids()).isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache")));
-                assertThat(all.finishReason()).isEqualTo(Completion.End.LENGTH);
+                assertThat(all.finishReason()).isEqualTo(Completion.FinishReason.LENGTH);
                 for (int t = 0; t < NEW_TOKENS; t++) {
                     // fp32 logits of both sides differ by up to 1e-5 per the goldens' noise.
                     assertThat(all.tokens().get(t).alternatives().orElseThrow().logProb())
@@ -123,7 +123,7 @@ class GeneratorTest {
                             Generator.TokenListener.ALL,
                             () -> false);
             assertThat(stopped.ids()).containsExactly(Arrays.copyOf(expected, 4));
-            assertThat(stopped.finishReason()).isEqualTo(Completion.End.STOP_TOKEN);
+            assertThat(stopped.finishReason()).isEqualTo(Completion.FinishReason.STOP_TOKEN);
         });
     }
 
@@ -157,7 +157,7 @@ class GeneratorTest {
                             Generator.TokenListener.ALL,
                             () -> false);
             assertThat(completion.tokens()).hasSize(3);
-            assertThat(completion.finishReason()).isEqualTo(Completion.End.MAX_POSITIONS);
+            assertThat(completion.finishReason()).isEqualTo(Completion.FinishReason.MAX_POSITIONS);
             assertThatThrownBy(() -> new Generator(new TorchDecoder(decoder, weights, 0))
                             .generate(
                                     new int[257],
@@ -181,7 +181,7 @@ class GeneratorTest {
                                 return received.size() < 5;
                             },
                             () -> false);
-            assertThat(completion.finishReason()).isEqualTo(Completion.End.LISTENER);
+            assertThat(completion.finishReason()).isEqualTo(Completion.FinishReason.LISTENER);
             assertThat(completion.ids())
                     .hasSize(5)
                     .isEqualTo(received.stream().mapToInt(x -> x).toArray());

@@ -13,7 +13,8 @@ final class SortingSampler {
     static int next(float[] logits, int[] context, Sampling sampling, int generated) {
         float[] penalised = penalise(logits, context, sampling.repetitionPenalty());
         if (!sampling.adjustments().equals(Adjustments.NONE)) {
-            sampling.adjustments().apply(penalised, Arrays.copyOfRange(context, context.length - generated, context.length));
+            sampling.adjustments()
+                    .apply(penalised, Arrays.copyOfRange(context, context.length - generated, context.length));
         }
         if (sampling.greedy()) {
             return largest(penalised);

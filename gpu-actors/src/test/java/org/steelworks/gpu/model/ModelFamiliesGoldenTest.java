@@ -57,11 +57,14 @@ class ModelFamiliesGoldenTest {
                 ModelSpec spec =
                         ModelConfigReader.read(testCase.getValue().get("config").toString(), testCase.getKey());
                 float[] numbers = GoldenFiles.floats(expected.get(testCase.getKey()));
-                new Case(testCase.getKey(), ParameterTable.of(spec), testCase.getValue(), numbers, precision).check(library);
+                new Case(testCase.getKey(), ParameterTable.of(spec), testCase.getValue(), numbers, precision)
+                        .check(library);
                 // exercises the splitting of embeddings above 2 GiB, here with blocks of two rows
                 ParameterTable splitTable = ParameterTable.of(spec, 4L * spec.hiddenSize());
-                assertThat(splitTable.pieces()).hasSizeGreaterThan(splitTable.parameters().size());
-                new Case(testCase.getKey() + " in blocks", splitTable, testCase.getValue(), numbers, precision).check(library);
+                assertThat(splitTable.pieces())
+                        .hasSizeGreaterThan(splitTable.parameters().size());
+                new Case(testCase.getKey() + " in blocks", splitTable, testCase.getValue(), numbers, precision)
+                        .check(library);
             }
         });
     }
@@ -152,7 +155,12 @@ class ModelFamiliesGoldenTest {
                 decoder.read(Arrays.copyOfRange(ids, LENGTH, LENGTH + 7), weights, second, () -> false)
                         .close();
                 decoder.step(
-                        new int[] {ids[11], ids[LENGTH + 7]}, weights, List.of(first, second), 3, stepLogits, () -> false);
+                        new int[] {ids[11], ids[LENGTH + 7]},
+                        weights,
+                        List.of(first, second),
+                        3,
+                        stepLogits,
+                        () -> false);
             }
             checkLogits("logits after a prompt", floats(prefillLogits), 10);
             checkLogits("logits of a step", Arrays.copyOfRange(floats(stepLogits), 0, vocabulary), 11);

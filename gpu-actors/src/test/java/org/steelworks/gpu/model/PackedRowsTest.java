@@ -50,7 +50,8 @@ class PackedRowsTest {
         return Arrays.stream(rows).flatMapToInt(Arrays::stream).toArray();
     }
 
-    private static MicroBatchLoss forwardBackward(SteelDecoder decoder, String variant, MicroBatch batch, FlatVectors gradient) {
+    private static MicroBatchLoss forwardBackward(
+            SteelDecoder decoder, String variant, MicroBatch batch, FlatVectors gradient) {
         return decoder.forwardBackward(
                 batch, TinyModels.weights(variant), SUM, gradient, 0, SectionListener.NONE, () -> false);
     }
@@ -77,7 +78,8 @@ class PackedRowsTest {
                 double loss = 0;
                 long targets = 0;
                 for (int[] example : examples) {
-                    MicroBatchLoss singleLoss = forwardBackward(decoder, variant, MicroBatch.ofRows(row(List.of(example)), 1), singleGradient);
+                    MicroBatchLoss singleLoss = forwardBackward(
+                            decoder, variant, MicroBatch.ofRows(row(List.of(example)), 1), singleGradient);
                     loss += singleLoss.sum();
                     targets += singleLoss.targets();
                     for (int i = 0; i < sums.length; i++) {

@@ -55,8 +55,8 @@ class RepeatabilityTest {
                         () -> false);
                 for (Bucket bucket : buckets.buckets()) {
                     sha.update(gradient.bytes(bucket));
-                    sha.update(Double.toHexString(
-                                    mean.meanInto(gradient.bytes(bucket), gradient.bytes(bucket), GradientMean.NO_ADDEND, 0))
+                    sha.update(Double.toHexString(mean.meanInto(
+                                    gradient.bytes(bucket), gradient.bytes(bucket), GradientMean.NO_ADDEND, 0))
                             .getBytes(StandardCharsets.UTF_8));
                     adamW.apply(
                             new AdamW.BucketState(

@@ -70,7 +70,9 @@ class SharedPromptsTest {
                         squaredNorm += Math.pow(expectedValues.get(i), 2);
                     }
                     // fp32 sums in another order; a gradient may also cancel to almost nothing
-                    assertThat(Math.sqrt(squaredError)).as(parameter.name()).isLessThan(1e-4 * Math.sqrt(squaredNorm) + 1e-7);
+                    assertThat(Math.sqrt(squaredError))
+                            .as(parameter.name())
+                            .isLessThan(1e-4 * Math.sqrt(squaredNorm) + 1e-7);
                 }
             }
         });

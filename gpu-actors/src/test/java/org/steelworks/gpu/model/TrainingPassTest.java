@@ -243,12 +243,19 @@ class TrainingPassTest {
                 for (int calls = 0; calls < 8; calls++) {
                     int[] remainingChecks = {calls};
                     assertThatThrownBy(() -> decoder.forwardBackward(
-                                    batch, weights, LOSS, target, 1, SectionListener.NONE, () -> remainingChecks[0]-- == 0))
+                                    batch,
+                                    weights,
+                                    LOSS,
+                                    target,
+                                    1,
+                                    SectionListener.NONE,
+                                    () -> remainingChecks[0]-- == 0))
                             .isInstanceOf(ComputeCancelled.class);
                     assertThat(library.memory().openTensors()).isEqualTo(open);
                 }
                 int[] remainingChecks = {8};
-                decoder.forwardBackward(batch, weights, LOSS, target, 1, SectionListener.NONE, () -> remainingChecks[0]-- == 0);
+                decoder.forwardBackward(
+                        batch, weights, LOSS, target, 1, SectionListener.NONE, () -> remainingChecks[0]-- == 0);
             }
         });
     }

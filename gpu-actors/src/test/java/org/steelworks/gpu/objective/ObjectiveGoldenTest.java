@@ -110,14 +110,15 @@ class ObjectiveGoldenTest {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(TinyModels.weights("raw_raw"))) {
-                TokenObjective.Seen scores = decoder.tokenScores(batch, weights, () -> false);
+                TokenObjective.TokenScores scores = decoder.tokenScores(batch, weights, () -> false);
                 for (int row = 0; row < order.length; row++) {
                     assertThat(scores.sum(row)).isCloseTo(referenceSums[row], within(2e-4));
                 }
-                MicroBatchLoss loss = forwardBackward(decoder, batch, new DpoLoss(dpo(0.1, 0), referenceSums), gradient, 3);
+                MicroBatchLoss loss =
+                        forwardBackward(decoder, batch, new DpoLoss(dpo(0.1, 0), referenceSums), gradient, 3);
                 assertThat(loss.targets()).isEqualTo(3);
                 assertThat(loss.sum() / 3).isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-                assertThat(loss.figures()[DpoLoss.Figure.ORDERED.ordinal()] / 3)
+                assertThat(loss.figures()[DpoLoss.Metric.ORDERED.ordinal()] / 3)
                         .isCloseTo(expected.path("accuracy").asDouble(), within(1e-6));
                 checkGradients(gradient, expected.path("grad"), 1e-4);
             }
@@ -126,7 +127,7 @@ class ObjectiveGoldenTest {
         for (int row = 0; row < order.length; row++) {
             sums[row] = policy[order[row]];
         }
-        TokenObjective.Seen scores = new TokenObjective.Seen(
+        TokenObjective.TokenScores scores = new TokenObjective.TokenScores(
                 order.length, 1, new boolean[] {true, true, true, true, true, true}, sums, sums);
         expected.path("loss_for_other_settings").fields().forEachRemaining(setting -> {
             String[] words = setting.getKey().split("_");
@@ -159,24 +160,26 @@ class ObjectiveGoldenTest {
         float[] oldLogProbs = GoldenFiles.floats(golden.get("obj.old_logp"));
         float[] reference = GoldenFiles.floats(golden.get("obj.ref_logp"));
 
-        TokenObjective.Weighed actual = new GrpoLoss(settings, advantages, oldLogProbs, reference)
-                .evaluate(new TokenObjective.Seen(8, 11, lossMask, logProbs, new float[logProbs.length]));
+        TokenObjective.LossGradients actual = new GrpoLoss(settings, advantages, oldLogProbs, reference)
+                .evaluate(new TokenObjective.TokenScores(8, 11, lossMask, logProbs, new float[logProbs.length]));
 
         assertThat(actual.loss() / actual.count())
                 .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-        TokenObjective.Weighed byAnswer = new GrpoLoss(
+        TokenObjective.LossGradients byAnswer = new GrpoLoss(
                         grpo(settings.clip(), settings.kl(), 0, ObjectiveSpec.Mean.SEQUENCE),
                         advantages,
                         oldLogProbs,
                         reference)
-                .evaluate(new TokenObjective.Seen(8, 11, lossMask, logProbs, new float[logProbs.length]));
+                .evaluate(new TokenObjective.TokenScores(8, 11, lossMask, logProbs, new float[logProbs.length]));
         assertThat(byAnswer.loss() / byAnswer.count())
                 .isCloseTo(expected.path("loss_seq_mean_of_token_means").asDouble(), within(1e-5));
-        assertThat(actual.metrics()[GrpoLoss.Figure.CLIPPED.ordinal()] / actual.count())
+        assertThat(actual.metrics()[GrpoLoss.Metric.CLIPPED.ordinal()] / actual.count())
                 .isCloseTo(expected.path("pg_clipfrac").asDouble(), within(1e-6));
         float[] slopes = GoldenFiles.floats(golden.get("obj." + setting + ".dloss_dlogp"));
         for (int i = 0; i < slopes.length; i++) {
-            assertThat(actual.logProbGradients()[i] / actual.count()).as("token " + i).isCloseTo(slopes[i], within(1e-7f));
+            assertThat(actual.logProbGradients()[i] / actual.count())
+                    .as("token " + i)
+                    .isCloseTo(slopes[i], within(1e-7f));
         }
     }
 
@@ -226,7 +229,7 @@ class ObjectiveGoldenTest {
                         tokens);
                 assertThat(loss.sum() / loss.targets())
                         .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-                assertThat(loss.figures()[GrpoLoss.Figure.ENTROPY.ordinal()] / tokens)
+                assertThat(loss.figures()[GrpoLoss.Metric.ENTROPY.ordinal()] / tokens)
                         .isCloseTo(expected.path("entropy").asDouble(), within(1e-4));
                 JsonNode norms = expected.has("grad") ? expected.path("grad") : renamed(expected);
                 checkGradients(gradient, norms, 2e-4);
@@ -251,7 +254,8 @@ class ObjectiveGoldenTest {
             int[] members = IntStream.range(0, groups.length)
                     .filter(i -> groups[i] == group)
                     .toArray();
-            double[] groupRewards = Arrays.stream(members).mapToDouble(i -> rewards[i]).toArray();
+            double[] groupRewards =
+                    Arrays.stream(members).mapToDouble(i -> rewards[i]).toArray();
             double[] actual = Advantages.of(groupRewards, true);
             // for equal rewards, the golden value may be a rounding error divided by 1e-6
             double tolerance = Advantages.allEqual(groupRewards) ? 0.1 : 1e-5;

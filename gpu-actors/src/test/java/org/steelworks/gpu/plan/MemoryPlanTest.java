@@ -182,8 +182,7 @@ class MemoryPlanTest {
     void aGpuGeneratesAWholeMicroBatchIfItsLogitsFit(int completions, int prompts, int expectedGroups) {
         TrainSpec onGpu = train(TrainSpec.Precision.BF16_MIXED, 0, TrainSpec.Device.CUDA);
 
-        assertThat(RolloutRule.groups(
-                        table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
+        assertThat(RolloutRule.groups(table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
                 .isEqualTo(expectedGroups);
     }
 

@@ -88,8 +88,8 @@ class CudaKernelsSystemTest {
         assertThat(ParameterTable.of(model).elements()).isEqualTo(1_122_922_770L);
         Map<String, StandIn.Figures> snapshots = microBatch(model, 8, 2048);
         StandIn.Figures all = snapshots.get("end");
-        double head =
-                snapshots.get("after the head").traffic() - snapshots.get("before the head").traffic();
+        double head = snapshots.get("after the head").traffic()
+                - snapshots.get("before the head").traffic();
         System.out.printf(
                 "a micro-batch of 8 x 2048: %d launches, %.0f GB of traffic (%.0f GB in the head), %.1f GiB at the peak%n",
                 all.launches(""), all.traffic() / GB, head / GB, all.get("peak device bytes") / (1 << 30));
@@ -186,7 +186,8 @@ class CudaKernelsSystemTest {
         "12, BF16_MIXED, 90, 'multiple of 8, and this model has 12'",
         "64, BF16_MIXED, 75, 'this GPU has 7.5'"
     })
-    void refusesWhatAttentionDoesNotSupport(int headSize, TrainSpec.Precision precision, int capability, String message) {
+    void refusesWhatAttentionDoesNotSupport(
+            int headSize, TrainSpec.Precision precision, int capability, String message) {
         OnDevice.run(Placement.CUDA, gpu -> {
             StandIn.configure(capability, StandIn.MEMORY);
             assertThatThrownBy(() -> SelfTestPasses.compute(gpu, withHeads(headSize, precision)))

@@ -90,7 +90,8 @@ class GpuBranchesTest {
                             .replace("store_scaled", "ops.prim.is_cuda(sum)", "True")
                             .open()) {
                 // a fused multiplication and addition in fp32
-                assertThat(SelfTest.run(threePasses, singlePass, test).difference()).isLessThan(1e-6);
+                assertThat(SelfTest.run(threePasses, singlePass, test).difference())
+                        .isLessThan(1e-6);
             }
         });
     }

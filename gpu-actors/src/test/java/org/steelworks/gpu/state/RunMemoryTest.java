@@ -25,7 +25,8 @@ class RunMemoryTest {
         }
         BitSet held = new BitSet();
         held.set(0, 2);
-        int masters = (int) IntStream.range(2, buckets).filter(memory::hasBf16Copy).count();
+        int masters =
+                (int) IntStream.range(2, buckets).filter(memory::hasBf16Copy).count();
 
         List<ByteBuffer> unused = memory.retain(held);
 

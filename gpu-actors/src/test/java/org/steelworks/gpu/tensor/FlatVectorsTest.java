@@ -57,7 +57,8 @@ class FlatVectorsTest {
         FlatVectors weights = FlatVectors.initial(table, 1);
         assertThat(weights.bytes(1)).isEqualTo(FlatVectors.initial(table, 1).bytes(1));
         assertThat(weights.bytes(1)).isNotEqualTo(FlatVectors.initial(table, 2).bytes(1));
-        assertThat(GoldenFiles.floats(weights.tensors().get("model.norm.weight"))).containsOnly(1f);
+        assertThat(GoldenFiles.floats(weights.tensors().get("model.norm.weight")))
+                .containsOnly(1f);
     }
 
     @Test

@@ -46,7 +46,7 @@ class PlacementTest {
 
     @Test
     void shouldPinMemoryOnlyForCuda() {
-        try (HostPages pages = HostPages.of(Placement.HOST_APART)) {
+        try (PinnedMemory pages = PinnedMemory.of(Placement.HOST_APART)) {
             pages.pin(host);
 
             assertThat(pages.pinning(BufferSource.PRIVATE)).isSameAs(BufferSource.PRIVATE);
@@ -55,7 +55,7 @@ class PlacementTest {
 
     @Test
     void shouldContinueUnpinnedWithoutADriver() {
-        try (HostPages pages = HostPages.of(Placement.CUDA)) {
+        try (PinnedMemory pages = PinnedMemory.of(Placement.CUDA)) {
             ByteBuffer buffer = pages.pinning(BufferSource.PRIVATE).allocate(64);
 
             assertThat(buffer.remaining()).isEqualTo(64);

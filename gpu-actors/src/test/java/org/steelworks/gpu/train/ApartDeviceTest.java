@@ -28,7 +28,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.fixture.GoldenFiles;
-import org.steelworks.gpu.fixture.HeldWeights;
+import org.steelworks.gpu.fixture.InMemoryWeights;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -84,8 +84,8 @@ class ApartDeviceTest {
         RunSetup setup = setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
         OnDevice.run(host -> {
             try (KernelLibrary separate = KernelLibrary.open(Placement.HOST_APART);
-                    RunDevice device =
-                            new RunDevice(host, separate, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
+                    RunDevice device = new RunDevice(
+                            host, separate, setup, InMemoryWeights.of(setup), BufferSource.PRIVATE, null)) {
                 Set<Long> addresses = new HashSet<>();
                 for (int step = 1; step <= 6; step++) {
                     device.compute(
@@ -123,7 +123,7 @@ class ApartDeviceTest {
         long open = compute.memory().openTensors();
         List<Object> observed = new ArrayList<>();
         try (RunDevice device =
-                new RunDevice(host, compute, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
+                new RunDevice(host, compute, setup, InMemoryWeights.of(setup), BufferSource.PRIVATE, null)) {
             TrainStep trainer = new TrainStep(
                     device, StepSpecs.of(setup, device.memory().buckets().size()));
             trainer.load(Base.initial());
@@ -149,7 +149,7 @@ class ApartDeviceTest {
     private static List<Object> roots(KernelLibrary host, KernelLibrary compute, RunSetup setup) throws IOException {
         List<Object> observed = new ArrayList<>();
         try (RunDevice device =
-                new RunDevice(host, compute, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
+                new RunDevice(host, compute, setup, InMemoryWeights.of(setup), BufferSource.PRIVATE, null)) {
             List<List<Bucket>> sections =
                     device.memory().buckets().bySection(device.memory().table());
             for (Bucket bucket : device.memory().buckets().buckets()) {

@@ -94,12 +94,15 @@ class DpoWorkTest {
                 DpoWork computedReference = new DpoWork(decoder, setup(), () -> initial);
                 DpoWork storedReference = new DpoWork(decoder, setup(), null);
 
-                assertThat(computedReference.loss(samples(false), policy, () -> false)).isCloseTo(expected, within(1e-5));
-                assertThat(storedReference.loss(samples(true), policy, () -> false)).isCloseTo(expected, within(1e-5));
+                assertThat(computedReference.loss(samples(false), policy, () -> false))
+                        .isCloseTo(expected, within(1e-5));
+                assertThat(storedReference.loss(samples(true), policy, () -> false))
+                        .isCloseTo(expected, within(1e-5));
                 assertThat(computedReference.loss(samples(false), initial, () -> false))
                         .as("of the start itself")
                         .isCloseTo(Math.log(2), within(1e-12));
-                double trainingLoss = computedReference.run(
+                double trainingLoss = computedReference
+                                .run(
                                         new long[] {0, 1},
                                         samples(false),
                                         policy,
@@ -126,7 +129,7 @@ class DpoWorkTest {
                             int[] sample = PairSample.of(row(pair), row(pair + PAIRS));
                             MicroBatch rows = MicroBatch.ofRows(PairSample.rows(sample, 1), 2)
                                     .inGroups(2);
-                            TokenObjective.Seen scores = decoder.tokenScores(rows, initial, () -> false);
+                            TokenObjective.TokenScores scores = decoder.tokenScores(rows, initial, () -> false);
                             PairSample.setReference(sample, (float) scores.sum(0), (float) scores.sum(1));
                             return Arrays.stream(sample);
                         })
@@ -142,7 +145,7 @@ class DpoWorkTest {
                                 () -> false);
 
                 assertThat(loss.sum()).isEqualTo(PAIRS * Math.log(2));
-                assertThat(loss.figures()[DpoLoss.Figure.REWARD_CHOSEN.ordinal()])
+                assertThat(loss.figures()[DpoLoss.Metric.REWARD_CHOSEN.ordinal()])
                         .isZero();
             }
         });

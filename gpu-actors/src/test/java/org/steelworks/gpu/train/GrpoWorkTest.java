@@ -101,7 +101,7 @@ class GrpoWorkTest {
                             sections::add,
                             () -> false);
             return new Result(
-                    loss.targets(), loss.figures()[GrpoLoss.Figure.TOKENS.ordinal()], sections, values(gradient));
+                    loss.targets(), loss.figures()[GrpoLoss.Metric.TOKENS.ordinal()], sections, values(gradient));
         }
     }
 

@@ -31,7 +31,7 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
-import org.steelworks.gpu.fixture.HeldWeights;
+import org.steelworks.gpu.fixture.InMemoryWeights;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -70,7 +70,10 @@ class LoraGoldenTest {
             long open = library.memory().openTensors();
             for (Map.Entry<String, JsonNode> testCase : cases.properties()) {
                 Case golden = new Case(
-                        testCase.getKey(), testCase.getValue(), GoldenFiles.floats(expected.get(testCase.getKey())), precision);
+                        testCase.getKey(),
+                        testCase.getValue(),
+                        GoldenFiles.floats(expected.get(testCase.getKey())),
+                        precision);
                 golden.checkPasses(library);
                 golden.checkTrajectory(library);
             }
@@ -247,7 +250,8 @@ class LoraGoldenTest {
         }
 
         /** Checks a multi-token prefill and then a single token. */
-        private void checkCpuDecoder(String label, PackedWeights.Source source, PackedAdapter packedAdapter) throws IOException {
+        private void checkCpuDecoder(String label, PackedWeights.Source source, PackedAdapter packedAdapter)
+                throws IOException {
             PackedWeights packed = new PackedWeights(table.base(), false);
             packed.fill(source);
             try (VectorModel model = new VectorModel(packed, packedAdapter, 2)) {
@@ -284,7 +288,9 @@ class LoraGoldenTest {
                     float sample = actual[i * (actual.length - 1) / Math.max(1, count - 1)];
                     difference = Math.max(difference, Math.abs(sample - numbers.get()) / largest);
                 }
-                assertThat(difference).as("%s: %s of %s", name, label, parameter).isLessThanOrEqualTo(bound("error"));
+                assertThat(difference)
+                        .as("%s: %s of %s", name, label, parameter)
+                        .isLessThanOrEqualTo(bound("error"));
             }
             assertThat(numbers.remaining()).isEqualTo(2 * STEPS);
         }
@@ -299,7 +305,7 @@ class LoraGoldenTest {
             float[] losses = new float[STEPS];
             float[] norms = new float[STEPS];
             try (RunDevice device = new RunDevice(
-                    library, library, setup, new HeldWeights(adapter, base), BufferSource.PRIVATE, null)) {
+                    library, library, setup, new InMemoryWeights(adapter, base), BufferSource.PRIVATE, null)) {
                 TrainStep trainer = new TrainStep(
                         device, StepSpecs.of(setup, device.memory().buckets().size()));
                 trainer.load(Base.initial());

@@ -83,8 +83,8 @@ class SameResultsTest {
     @Test
     void shouldNameEveryKernelThatLoraUses() {
         RunSetup setup = ApartDeviceTest.setup("raw_raw_gqa2" + ApartDeviceTest.LORA, TrainSpec.Precision.BF16_MIXED);
-        OnDevice.run(library ->
-                assertThat(train(fingerprintedKernels(setup), setup)).isEqualTo(ApartDeviceTest.train(library, library, setup)));
+        OnDevice.run(library -> assertThat(train(fingerprintedKernels(setup), setup))
+                .isEqualTo(ApartDeviceTest.train(library, library, setup)));
     }
 
     /** Packed rows, weighted tokens and generation with a KV cache: what SFT, DPO and GRPO add to pretraining. */
@@ -149,8 +149,8 @@ class SameResultsTest {
                 .toArray();
         TokenObjective objective = new TokenObjective() {
             @Override
-            public Weighed evaluate(Seen scores) {
-                return new Weighed(0, 1, scores.logProbs(), scores.entropies(), new double[0]);
+            public LossGradients evaluate(TokenScores scores) {
+                return new LossGradients(0, 1, scores.logProbs(), scores.entropies(), new double[0]);
             }
 
             @Override

@@ -125,7 +125,8 @@ class SameBitsTest {
     @Test
     void theScalarLoopsAndTheWidestVectorsGiveTheStoredDigest() throws Exception {
         assertThat(digest(TOKENS, 1)).isEqualTo(DIGEST);
-        assertThat(runInChildProcess(THIS_JDK, "-XX:TieredStopAtLevel=4")).containsPattern("\\[(4|8|16)] \\[" + DIGEST + "]$");
+        assertThat(runInChildProcess(THIS_JDK, "-XX:TieredStopAtLevel=4"))
+                .containsPattern("\\[(4|8|16)] \\[" + DIGEST + "]$");
     }
 
     /** Every JDK in the system's folder that can run the project, with every vector width that the CPU has. */
@@ -145,7 +146,8 @@ class SameBitsTest {
             assertThat(runInChildProcess(jdk, "-XX:TieredStopAtLevel=1")).endsWith("[1] [" + DIGEST + "]");
             assertThat(runInChildProcess(jdk, "-XX:MaxVectorSize=16")).endsWith("[4] [" + DIGEST + "]");
             assertThat(runInChildProcess(jdk, "-XX:UseAVX=2")).endsWith("[8] [" + DIGEST + "]");
-            assertThat(runInChildProcess(jdk, "-XX:+TieredCompilation")).containsPattern("\\[(8|16)] \\[" + DIGEST + "]$");
+            assertThat(runInChildProcess(jdk, "-XX:+TieredCompilation"))
+                    .containsPattern("\\[(8|16)] \\[" + DIGEST + "]$");
         }
     }
 

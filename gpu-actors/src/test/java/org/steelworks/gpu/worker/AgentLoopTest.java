@@ -19,10 +19,11 @@ class AgentLoopTest {
 
     @Test
     void shouldRunTasksInOrderOnTheThreadThatPolls() throws Exception {
-        loop.start(new Noting(() -> 0));
+        loop.start(new RecordingDuty(() -> 0));
         for (int i = 0; i < 3; i++) {
             int number = i;
-            loop.execute(() -> events.add(number + " on " + Thread.currentThread().getName()));
+            loop.execute(
+                    () -> events.add(number + " on " + Thread.currentThread().getName()));
         }
 
         assertThat(next(3)).containsExactly("0 on steel-agent", "1 on steel-agent", "2 on steel-agent");
@@ -31,7 +32,7 @@ class AgentLoopTest {
 
     @Test
     void shouldCloseItsDutyOnItsThreadBeforeCloseReturns() {
-        loop.start(new Noting(() -> 0));
+        loop.start(new RecordingDuty(() -> 0));
 
         loop.close();
 
@@ -40,7 +41,7 @@ class AgentLoopTest {
 
     @Test
     void shouldCloseItsDutyAlsoAfterAFailure() throws Exception {
-        loop.start(new Noting(() -> {
+        loop.start(new RecordingDuty(() -> {
             throw new IllegalStateException("the network is gone");
         }));
 
@@ -81,10 +82,10 @@ class AgentLoopTest {
         int done();
     }
 
-    private final class Noting implements AgentLoop.Duty {
+    private final class RecordingDuty implements AgentLoop.Duty {
         private final Work work;
 
-        Noting(Work work) {
+        RecordingDuty(Work work) {
             this.work = work;
         }
 

@@ -44,7 +44,7 @@ import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.RunPlanSettings;
-import org.steelworks.gpu.fixture.HeldWeights;
+import org.steelworks.gpu.fixture.InMemoryWeights;
 import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 
@@ -380,7 +380,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         @Override
         public StateSource source(RunSetup runSetup) {
             if (runSetup.model().hasLora()) {
-                return HeldWeights.of(runSetup);
+                return InMemoryWeights.of(runSetup);
             }
             ParameterTable table = ParameterTable.of(runSetup.model());
             return (base, bucket, weights, moment, square) -> {

@@ -26,7 +26,8 @@ final class TestSamples {
             tokens[i] = Math.floorMod(mixed ^ (mixed >>> 7), setup.model().vocabSize());
         }
         for (int start = 0; setup.objective() != null && start < tokens.length; start += length) {
-            System.arraycopy(sample(setup, Arrays.copyOfRange(tokens, start, start + length)), 0, tokens, start, length);
+            System.arraycopy(
+                    sample(setup, Arrays.copyOfRange(tokens, start, start + length)), 0, tokens, start, length);
         }
         return tokens;
     }

@@ -78,8 +78,9 @@ final class ManualPages implements Callable<Integer> {
 
     private static void options(CommandLine command, StringBuilder page) {
         CommandSpec commandSpec = command.getCommandSpec();
-        List<PositionalParamSpec> parameters =
-                commandSpec.positionalParameters().stream().filter(p -> !p.hidden()).toList();
+        List<PositionalParamSpec> parameters = commandSpec.positionalParameters().stream()
+                .filter(p -> !p.hidden())
+                .toList();
         List<OptionSpec> options =
                 commandSpec.options().stream().filter(o -> !o.hidden()).toList();
         if (parameters.isEmpty() && options.isEmpty()) {

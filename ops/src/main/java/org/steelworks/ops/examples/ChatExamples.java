@@ -21,7 +21,7 @@ public final class ChatExamples {
     private static final int PROMPTS = 1000;
     private static final int HELD_OUT = 200;
 
-    private final ExamBook questionGenerator = new ExamBook(World.load());
+    private final QuestionGenerator questionGenerator = new QuestionGenerator(World.load());
     private final CounterRandom random;
     private final Path folder;
     private final Set<String> heldOut = new HashSet<>();

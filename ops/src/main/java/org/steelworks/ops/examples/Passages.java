@@ -154,7 +154,8 @@ record Passages(World world) {
                         "What is %s?".formatted(thing.name().enWithArticle()),
                         "It is %s, and people think of %s."
                                 .formatted(
-                                        category.name().enWithArticle(), category.use().en()));
+                                        category.name().enWithArticle(),
+                                        category.use().en()));
             case 17 ->
                 new Turn(
                         "Which city is the capital of %s?"

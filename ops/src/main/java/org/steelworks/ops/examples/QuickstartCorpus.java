@@ -43,7 +43,7 @@ public final class QuickstartCorpus {
 
     private final long seed;
     private final World world = World.load();
-    private final ExamBook questionGenerator = new ExamBook(world);
+    private final QuestionGenerator questionGenerator = new QuestionGenerator(world);
     private final Passages passages = new Passages(world);
 
     private QuickstartCorpus(long seed) {
@@ -58,14 +58,14 @@ public final class QuickstartCorpus {
      * @param files every file written, in a fixed order
      * @param records the number of lines in the raw files, including malformed ones
      */
-    public record Written(Path raw, Path exam, List<Path> files, long records) {}
+    public record Output(Path raw, Path exam, List<Path> files, long records) {}
 
     /**
      * Writes {@code folder/raw/**} and {@code folder/exam/**}; files of the same names are replaced, other files stay.
      *
      * @throws UncheckedIOException naming the file that cannot be written
      */
-    public static Written write(Path folder, long seed) {
+    public static Output write(Path folder, long seed) {
         QuickstartCorpus corpus = new QuickstartCorpus(seed);
         CorpusFolder out = new CorpusFolder(folder);
         try {
@@ -75,7 +75,7 @@ public final class QuickstartCorpus {
             throw new UncheckedIOException(
                     "quickstart corpus: cannot write below " + folder + ": " + e.getMessage(), e);
         }
-        return new Written(folder.resolve("raw"), folder.resolve("exam"), out.files(), out.records());
+        return new Output(folder.resolve("raw"), folder.resolve("exam"), out.files(), out.records());
     }
 
     /**
@@ -101,8 +101,12 @@ public final class QuickstartCorpus {
     private void writeBenchmark(CorpusFolder out) throws IOException {
         for (World.Subject subject : world.subjects()) {
             CounterRandom random = new CounterRandom(seed, "exam-" + subject.key());
-            out.writeBenchmark("exam/dev/" + subject.key() + ".csv", questionGenerator.benchmarkItems(subject, ExamBook.DEV_PER_SUBJECT, random));
-            out.writeBenchmark("exam/test/" + subject.key() + ".csv", questionGenerator.benchmarkItems(subject, ExamBook.TEST_PER_SUBJECT, random));
+            out.writeBenchmark(
+                    "exam/dev/" + subject.key() + ".csv",
+                    questionGenerator.benchmarkItems(subject, QuestionGenerator.DEV_PER_SUBJECT, random));
+            out.writeBenchmark(
+                    "exam/test/" + subject.key() + ".csv",
+                    questionGenerator.benchmarkItems(subject, QuestionGenerator.TEST_PER_SUBJECT, random));
         }
     }
 
@@ -162,7 +166,9 @@ public final class QuickstartCorpus {
         node.put("summary", entry.summary());
         ArrayNode sections = node.putArray("sections");
         for (Encyclopaedia.Section section : entry.sections()) {
-            sections.addObject().put("title", section.title()).put("content", Dirt.maybeCorrupt(section.content(), random));
+            sections.addObject()
+                    .put("title", section.title())
+                    .put("content", TextNoise.maybeCorrupt(section.content(), random));
         }
         ArrayNode tags = node.putArray("tags");
         entry.tags().forEach(tags::add);
@@ -177,7 +183,7 @@ public final class QuickstartCorpus {
             ArrayNode turns = node.putArray("conversations");
             for (Passages.Turn turn : passages.dialogue(random)) {
                 turns.addObject().put("from", "human").put("value", turn.question());
-                turns.addObject().put("from", "assistant").put("value", Dirt.maybeCorrupt(turn.answer(), random));
+                turns.addObject().put("from", "assistant").put("value", TextNoise.maybeCorrupt(turn.answer(), random));
             }
             node.put("id", String.valueOf(i));
             lines.add(bytes(node));
@@ -189,11 +195,12 @@ public final class QuickstartCorpus {
         List<byte[]> lines = new ArrayList<>();
         for (int i = 0; i < EXERCISES; i++) {
             ExamItem item = questionGenerator.exercise(random);
-            lines.add(text(Dirt.maybeCorrupt(item.prompt() + item.letter() + "\n" + item.explanation(), random)));
+            lines.add(text(TextNoise.maybeCorrupt(item.prompt() + item.letter() + "\n" + item.explanation(), random)));
         }
         for (int i = 0; i < ENGLISH_EXERCISES; i++) {
             ExamItem item = questionGenerator.englishExercise(random);
-            lines.add(text(Dirt.maybeCorrupt(item.englishPrompt() + item.letter() + "\n" + item.explanation(), random)));
+            lines.add(text(
+                    TextNoise.maybeCorrupt(item.englishPrompt() + item.letter() + "\n" + item.explanation(), random)));
         }
         return random.shuffled(withDirtyRecords(lines, random));
     }
@@ -202,23 +209,23 @@ public final class QuickstartCorpus {
         List<byte[]> lines = new ArrayList<>();
         for (int i = 0; i < WALKS; i++) {
             String walk = passages.walk(random);
-            lines.add(text(Dirt.maybeCorrupt(walk, random)));
+            lines.add(text(TextNoise.maybeCorrupt(walk, random)));
             if (random.chance(NEAR_DUPLICATE_PERCENT)) {
-                lines.add(text(Dirt.nearDuplicate(walk, random)));
+                lines.add(text(TextNoise.nearDuplicate(walk, random)));
             }
         }
         for (int i = 0; i < ENGLISH_WALKS; i++) {
-            lines.add(text(Dirt.maybeCorrupt(passages.englishWalk(random), random)));
+            lines.add(text(TextNoise.maybeCorrupt(passages.englishWalk(random), random)));
         }
         for (int i = 0; i < JOURNEYS; i++) {
-            lines.add(text(Dirt.maybeCorrupt(passages.journey(random), random)));
+            lines.add(text(TextNoise.maybeCorrupt(passages.journey(random), random)));
         }
         for (int i = 0; i < SUMS; i++) {
             lines.add(text(passages.sums(random)));
         }
         for (int i = 0; i < LOW_QUALITY_DOCUMENTS; i++) {
             World.Thing thing = random.pick(random.pick(world.categories()).members());
-            lines.add(text(Dirt.lowQualityText(thing.name().zh(), random)));
+            lines.add(text(TextNoise.lowQualityText(thing.name().zh(), random)));
         }
         return random.shuffled(withDirtyRecords(lines, random));
     }
@@ -239,7 +246,7 @@ public final class QuickstartCorpus {
             out.add(random.below(out.size()), random.pick(lines));
         }
         for (int kind = 0; kind < 5; kind++) {
-            out.add(random.below(out.size()), Dirt.brokenRecord(kind));
+            out.add(random.below(out.size()), TextNoise.brokenRecord(kind));
         }
         out.add(random.below(out.size()), new byte[0]);
         return out;

@@ -162,7 +162,8 @@ public final class Lab implements AutoCloseable {
     }
 
     private static void limit(String namespace, String device, LinkRate rate) throws IOException {
-        List<String> command = new ArrayList<>(List.of("tc", "-n", namespace, "qdisc", "replace", "dev", device, "root"));
+        List<String> command =
+                new ArrayList<>(List.of("tc", "-n", namespace, "qdisc", "replace", "dev", device, "root"));
         command.addAll(List.of("tbf", "rate", rate.bitsPerSecond() + "bit"));
         command.addAll(List.of("burst", String.valueOf(rate.burst()), "latency", "50ms"));
         run(command.toArray(String[]::new));
@@ -176,14 +177,27 @@ public final class Lab implements AutoCloseable {
 
     /** Drops incoming packets of one protocol for a port range. */
     public void block(int machine, String protocol, int first, int last) throws IOException {
-        List<String> command = new ArrayList<>(List.of("ip", "-n", namespace(machine), "rule", "add", "pref", DROP_PRIORITY));
+        List<String> command =
+                new ArrayList<>(List.of("ip", "-n", namespace(machine), "rule", "add", "pref", DROP_PRIORITY));
         command.addAll(List.of("iif", "wire", "ipproto", protocol, "dport", first + "-" + last, "blackhole"));
         run(command.toArray(String[]::new));
     }
 
     /** Drops all packets that the machine receives from machine {@code source}. The opposite direction stays open. */
     public void blockFrom(int machine, int source) throws IOException {
-        run("ip", "-n", namespace(machine), "rule", "add", "pref", DROP_PRIORITY, "iif", "wire", "from", address(source), "blackhole");
+        run(
+                "ip",
+                "-n",
+                namespace(machine),
+                "rule",
+                "add",
+                "pref",
+                DROP_PRIORITY,
+                "iif",
+                "wire",
+                "from",
+                address(source),
+                "blackhole");
     }
 
     /** Reconnects the machine and removes its rate limits and drop rules. */

@@ -12,7 +12,8 @@ interface AnswerFormat {
      * @param reasoning empty unless reasoning is returned separately
      * @param tokens empty unless logprobs were requested
      */
-    record Text(String text, String reasoning, List<WrittenToken> tokens, List<Call> calls, String finishReason) {}
+    record FinishedChoice(
+            String text, String reasoning, List<OutputToken> tokens, List<Call> calls, String finishReason) {}
 
     /**
      * A generated tool call.
@@ -26,7 +27,7 @@ interface AnswerFormat {
     ObjectNode opening(int choice);
 
     /** Returns an event with a text delta. */
-    ObjectNode delta(int choice, String text, List<WrittenToken> tokens);
+    ObjectNode delta(int choice, String text, List<OutputToken> tokens);
 
     /** Returns an event with a reasoning delta. */
     default ObjectNode reasoning(int choice, String text) {
@@ -45,7 +46,7 @@ interface AnswerFormat {
     ObjectNode empty();
 
     /** Returns the non-streaming response with all choices. */
-    ObjectNode response(List<Text> choices);
+    ObjectNode response(List<FinishedChoice> choices);
 
     /** Returns the fields common to all responses, with an empty list of choices. */
     static ObjectNode envelope(String id, String object, long created, String model) {

@@ -89,7 +89,8 @@ final class AnswerGrammar {
         if (startsInside) {
             return List.of(inside);
         }
-        return List.of(sequence(leadingSpace, mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), inside)) : answer));
+        return List.of(
+                sequence(leadingSpace, mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), inside)) : answer));
     }
 
     private Optional<Grammar> content(Fields fields) {

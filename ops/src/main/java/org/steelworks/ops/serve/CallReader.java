@@ -6,17 +6,17 @@ import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.CallScanner;
 
 /** Extracts tool calls from a choice's text, and passes the calls and the remaining text to the next reader. */
-final class CallReader implements Choice.Reader, CallScanner.Listener {
+final class CallReader implements Choice.Listener, CallScanner.Listener {
     private final int choiceIndex;
-    private final Choice.Reader reader;
+    private final Choice.Listener reader;
     private final CallScanner scanner;
     private final String callFinishReason;
     /** Whether the template writes ids. Mistral's templates do, and accept only nine letters or digits. */
     private final boolean shortIds;
     /** Tokens whose logprobs have not been forwarded yet. */
-    private List<WrittenToken> tokens = List.of();
+    private List<OutputToken> tokens = List.of();
 
-    CallReader(int choiceIndex, ToolOptions tools, List<CallFormat> formats, Choice.Reader reader) {
+    CallReader(int choiceIndex, ToolOptions tools, List<CallFormat> formats, Choice.Listener reader) {
         this.choiceIndex = choiceIndex;
         this.reader = reader;
         this.scanner =
@@ -26,7 +26,7 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     }
 
     @Override
-    public void onText(int choice, String text, List<WrittenToken> newTokens) {
+    public void onText(int choice, String text, List<OutputToken> newTokens) {
         tokens = newTokens;
         scanner.accept(text);
         if (!tokens.isEmpty()) {
@@ -35,7 +35,7 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     }
 
     @Override
-    public void inlineReasoning(int choice, String text, List<WrittenToken> newTokens) {
+    public void inlineReasoning(int choice, String text, List<OutputToken> newTokens) {
         reader.onText(choice, text, newTokens);
     }
 
@@ -70,7 +70,11 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     @Override
     public void end(int choice, String finishReason) {
         scanner.end(finishReason.equals("stop"));
-        reader.end(choice, scanner.isFull() || (scanner.calls() > 0 && finishReason.equals("stop")) ? callFinishReason : finishReason);
+        reader.end(
+                choice,
+                scanner.isFull() || (scanner.calls() > 0 && finishReason.equals("stop"))
+                        ? callFinishReason
+                        : finishReason);
     }
 
     @Override

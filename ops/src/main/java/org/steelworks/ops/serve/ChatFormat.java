@@ -30,7 +30,7 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     }
 
     @Override
-    public ObjectNode delta(int choice, String text, List<WrittenToken> tokens) {
+    public ObjectNode delta(int choice, String text, List<OutputToken> tokens) {
         ObjectNode body = empty();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta").put("content", text);
@@ -80,12 +80,13 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     }
 
     @Override
-    public ObjectNode response(List<Text> choices) {
+    public ObjectNode response(List<FinishedChoice> choices) {
         ObjectNode body = AnswerFormat.envelope(id, "chat.completion", created, model);
         for (int i = 0; i < choices.size(); i++) {
-            Text text = choices.get(i);
+            FinishedChoice text = choices.get(i);
             ObjectNode choiceNode = body.withArray("choices").addObject().put("index", i);
-            ObjectNode message = choiceNode.putObject("message")
+            ObjectNode message = choiceNode
+                    .putObject("message")
                     .put("role", "assistant")
                     .put("content", text.text().isEmpty() && !text.calls().isEmpty() ? null : text.text())
                     .putNull("refusal");
@@ -99,13 +100,13 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
         return body;
     }
 
-    private void addLogprobs(ObjectNode choice, List<WrittenToken> tokens) {
+    private void addLogprobs(ObjectNode choice, List<OutputToken> tokens) {
         if (!thoughts) {
             choice.putNull("logprobs");
             return;
         }
         ArrayNode content = choice.putObject("logprobs").putArray("content");
-        for (WrittenToken token : tokens) {
+        for (OutputToken token : tokens) {
             TopLogProbs logprobs = token.logprobs().orElseThrow();
             ObjectNode entry = token(content.addObject(), token.id(), logprobs.logProb());
             ArrayNode topLogprobs = entry.putArray("top_logprobs");

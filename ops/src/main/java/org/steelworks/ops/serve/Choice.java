@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.steelworks.eval.inference.TokenText;
+import org.steelworks.eval.inference.Detokenizer;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.TopLogProbs;
-import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.ReasoningScanner;
 import org.steelworks.text.tokens.Tokenizer;
@@ -18,16 +18,16 @@ import org.steelworks.text.tokens.Tokenizer;
  * Turns the generated tokens of one choice into text deltas, handling stop strings, reasoning and logprobs. Used by one
  * thread at a time.
  */
-final class Choice implements WritingListener {
+final class Choice implements GenerationListener {
     /** Receives the output of choices as it is generated. */
-    interface Reader {
+    interface Listener {
         /**
          * Receives a text delta. {@code tokens} are the unreported tokens that start within the text emitted so far.
          */
-        void onText(int choice, String text, List<WrittenToken> tokens);
+        void onText(int choice, String text, List<OutputToken> tokens);
 
         /** Receives a reasoning delta that stays in the content. */
-        default void inlineReasoning(int choice, String text, List<WrittenToken> tokens) {
+        default void inlineReasoning(int choice, String text, List<OutputToken> tokens) {
             onText(choice, text, tokens);
         }
 
@@ -53,14 +53,14 @@ final class Choice implements WritingListener {
     private final Set<Integer> stopIds;
     private final Set<Integer> tagIds;
     private final boolean includeLogprobs;
-    private final Reader reader;
-    private final TokenText text;
-    private final StopText stops;
+    private final Listener reader;
+    private final Detokenizer text;
+    private final StopStringMatcher stops;
     /** Null if reasoning is treated like any other text. */
     private final ReasoningScanner reasoning;
 
     private final boolean separateReasoning;
-    private final List<WrittenToken> pendingTokens = new ArrayList<>();
+    private final List<OutputToken> pendingTokens = new ArrayList<>();
     /** The number of code points decoded so far, including those not yet emitted. */
     private int decodedLength;
 
@@ -79,13 +79,13 @@ final class Choice implements WritingListener {
     Choice(
             int index,
             Tokenizer tokenizer,
-            TokenText text,
+            Detokenizer text,
             Set<Integer> stopIds,
             Set<Integer> tagIds,
             List<String> stops,
             boolean includeLogprobs,
             Optional<ReasoningOptions> options,
-            Reader reader) {
+            Listener reader) {
         this.index = index;
         this.tokenizer = tokenizer;
         this.stopIds = stopIds;
@@ -93,7 +93,7 @@ final class Choice implements WritingListener {
         this.includeLogprobs = includeLogprobs;
         this.reader = reader;
         this.text = text;
-        this.stops = new StopText(stops);
+        this.stops = new StopStringMatcher(stops);
         this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.startsInside()))
                 .orElse(null);
         this.separateReasoning = options.filter(ReasoningOptions::separate).isPresent();
@@ -105,12 +105,12 @@ final class Choice implements WritingListener {
      * @param scores the logprobs of every prompt token but the first, or empty if they were not requested
      */
     void echo(int[] prompt, List<TopLogProbs> scores) {
-        TokenText promptDecoder = new TokenText(tokenizer, false);
+        Detokenizer promptDecoder = new Detokenizer(tokenizer, false);
         int bos = tokenizer.promptStartIn(prompt);
         StringBuilder promptText = new StringBuilder();
         for (int i = 0; i < prompt.length; i++) {
             if (includeLogprobs) {
-                pendingTokens.add(new WrittenToken(
+                pendingTokens.add(new OutputToken(
                         prompt[i], decodedLength, i == 0 ? Optional.empty() : Optional.of(scores.get(i - 1))));
             }
             String piece = i < bos ? "" : promptDecoder.add(prompt[i]);
@@ -126,7 +126,7 @@ final class Choice implements WritingListener {
     public boolean onToken(Completion.Token token) {
         tokens++;
         if (includeLogprobs) {
-            pendingTokens.add(new WrittenToken(token.id(), decodedLength, token.alternatives()));
+            pendingTokens.add(new OutputToken(token.id(), decodedLength, token.alternatives()));
         }
         if (tagIds.contains(token.id())) {
             append(text.flush() + new String(tokenizer.bytes(token.id()), StandardCharsets.UTF_8));
@@ -185,13 +185,13 @@ final class Choice implements WritingListener {
         }
     }
 
-    private void emit(String piece, Predicate<WrittenToken> isCovered) {
+    private void emit(String piece, Predicate<OutputToken> isCovered) {
         emittedLength += codePoints(piece);
         int count = 0;
         while (count < pendingTokens.size() && isCovered.test(pendingTokens.get(count))) {
             count++;
         }
-        List<WrittenToken> emittedTokens = List.copyOf(pendingTokens.subList(0, count));
+        List<OutputToken> emittedTokens = List.copyOf(pendingTokens.subList(0, count));
         pendingTokens.subList(0, count).clear();
         int inline = Math.min(pendingReasoning, piece.length());
         if (inline > 0) {
@@ -209,7 +209,7 @@ final class Choice implements WritingListener {
     }
 
     @Override
-    public void onEnd(Completion.End end) {
+    public void onEnd(Completion.FinishReason end) {
         if (!stops.found()) {
             append(text.flush());
         }
@@ -219,7 +219,7 @@ final class Choice implements WritingListener {
         if (!stops.found()) {
             emit(stops.end(), token -> true);
         }
-        reader.end(index, stops.found() || end == Completion.End.STOP_TOKEN ? "stop" : "length");
+        reader.end(index, stops.found() || end == Completion.FinishReason.STOP_TOKEN ? "stop" : "length");
     }
 
     @Override

@@ -22,7 +22,7 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
     }
 
     @Override
-    public ObjectNode delta(int choice, String text, List<WrittenToken> tokens) {
+    public ObjectNode delta(int choice, String text, List<OutputToken> tokens) {
         ObjectNode body = empty();
         choice(body, choice, text, tokens, null);
         return body;
@@ -41,16 +41,16 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
     }
 
     @Override
-    public ObjectNode response(List<Text> choices) {
+    public ObjectNode response(List<FinishedChoice> choices) {
         ObjectNode body = empty();
         for (int i = 0; i < choices.size(); i++) {
-            Text text = choices.get(i);
+            FinishedChoice text = choices.get(i);
             choice(body, i, text.text(), text.tokens(), text.finishReason());
         }
         return body;
     }
 
-    private void choice(ObjectNode body, int index, String text, List<WrittenToken> tokens, String reason) {
+    private void choice(ObjectNode body, int index, String text, List<OutputToken> tokens, String reason) {
         ObjectNode choice =
                 body.withArray("choices").addObject().put("index", index).put("text", text);
         if (thoughts && !tokens.isEmpty()) {
@@ -61,12 +61,12 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
         choice.put("finish_reason", reason);
     }
 
-    private void addLogprobs(ObjectNode into, List<WrittenToken> tokens) {
+    private void addLogprobs(ObjectNode into, List<OutputToken> tokens) {
         ArrayNode names = into.putArray("tokens");
         ArrayNode chosen = into.putArray("token_logprobs");
         ArrayNode topLogprobs = into.putArray("top_logprobs");
         ArrayNode offsets = into.putArray("text_offset");
-        for (WrittenToken token : tokens) {
+        for (OutputToken token : tokens) {
             names.add(labels.of(token.id()));
             offsets.add(token.offset());
             if (token.logprobs().isEmpty()) {

@@ -19,14 +19,14 @@ import org.apache.pekko.stream.Materializer;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
-import org.steelworks.ops.node.http.Answers;
+import org.steelworks.ops.node.http.Responses;
 
 /**
  * Runs a completion request and returns the result as one JSON response or as server-sent events.
  *
  * @param inFlight counts the requests in progress
  */
-record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAnswers inFlight) {
+record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlightRequests inFlight) {
     private static final ContentType EVENTS = MediaTypes.TEXT_EVENT_STREAM.toContentType();
     private static final ByteString KEEP_ALIVE = ByteString.fromString(": still here\n\n");
     private static final Duration HEARTBEAT = Duration.ofSeconds(15);
@@ -46,7 +46,8 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
     record Job(GenerationRequest order, Set<Integer> stops, AnswerFormat format) {}
 
     /** Generates the response, and releases the model lease when it completes or fails. */
-    CompletionStage<HttpResponse> handle(ModelRegistry.Lease lease, Client client, Function<ServedModel, Job> jobFactory) {
+    CompletionStage<HttpResponse> handle(
+            ModelRegistry.Lease lease, Client client, Function<ServedModel, Job> jobFactory) {
         inFlight.begin();
         AtomicBoolean released = new AtomicBoolean();
         Runnable release = () -> {
@@ -57,19 +58,22 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
         };
         try {
             Job job = jobFactory.apply(lease.model());
-            Answer answer = new Answer(lease.model(), job.order, job.stops, client::disconnected);
-            return job.order.wishes().stream() ? respondStreaming(job, answer, client, release) : respondBuffered(job, answer, release);
+            ActiveCompletion answer = new ActiveCompletion(lease.model(), job.order, job.stops, client::disconnected);
+            return job.order.wishes().stream()
+                    ? respondStreaming(job, answer, client, release)
+                    : respondBuffered(job, answer, release);
         } catch (RuntimeException e) {
             release.run();
             throw e;
         }
     }
 
-    private CompletionStage<HttpResponse> respondBuffered(Job job, Answer answer, Runnable release) {
-        WholeAnswer collector = new WholeAnswer(job.order.choiceCount());
+    private CompletionStage<HttpResponse> respondBuffered(Job job, ActiveCompletion answer, Runnable release) {
+        BufferedAnswer collector = new BufferedAnswer(job.order.choiceCount());
         Timing timing = new Timing(collector);
         answer.begin(timing);
-        return collector.done()
+        return collector
+                .done()
                 .whenComplete((done, failure) -> {
                     answer.cancel();
                     timing.recordMetrics(metrics, job.order.promptTokens(), answer.tokens());
@@ -78,11 +82,12 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
                 .thenApply(choices -> {
                     ObjectNode body = job.format.response(choices);
                     answer.usage(body);
-                    return Answers.json(200, body);
+                    return Responses.json(200, body);
                 });
     }
 
-    private CompletionStage<HttpResponse> respondStreaming(Job job, Answer answer, Client client, Runnable release) {
+    private CompletionStage<HttpResponse> respondStreaming(
+            Job job, ActiveCompletion answer, Client client, Runnable release) {
         // the token that completes a call may bring the call and text on both sides of it
         int perToken = job.order.tools().callable().isEmpty() ? 1 : 3;
         long events = job.order.mostTokens().stream()

@@ -80,7 +80,8 @@ final class Fields {
 
     /** The fields of an object that must be present. */
     Fields object(String name) {
-        return nested(node(name).orElseThrow(() -> ApiError.invalid(path(name), path(name) + " is missing")), path(name));
+        return nested(
+                node(name).orElseThrow(() -> ApiError.invalid(path(name), path(name) + " is missing")), path(name));
     }
 
     /**
@@ -103,7 +104,8 @@ final class Fields {
     String name() {
         return text("name")
                 .filter(name -> !name.isBlank())
-                .orElseThrow(() -> ApiError.invalid(path("name"), path("name") + " is missing: give the function's name"));
+                .orElseThrow(
+                        () -> ApiError.invalid(path("name"), path("name") + " is missing: give the function's name"));
     }
 
     /** The whole object. */
@@ -135,7 +137,8 @@ final class Fields {
         return node(name)
                 .map(node -> {
                     if (!node.isBoolean()) {
-                        throw ApiError.invalid(path(name), path(name) + " must be true or false, not " + describe(node));
+                        throw ApiError.invalid(
+                                path(name), path(name) + " must be true or false, not " + describe(node));
                     }
                     return node.booleanValue();
                 })
@@ -165,7 +168,8 @@ final class Fields {
 
     private ApiError outOfRange(String name, String expectedType, JsonNode node, String min, String max) {
         return ApiError.invalid(
-                path(name), path(name) + " must be " + expectedType + " from " + min + " to " + max + ", not " + describe(node));
+                path(name),
+                path(name) + " must be " + expectedType + " from " + min + " to " + max + ", not " + describe(node));
     }
 
     private static String plain(double value) {
@@ -197,7 +201,8 @@ final class Fields {
             String name = names.next();
             if (!known.contains(name) && !object.get(name).isNull()) {
                 throw ApiError.unsupported(
-                        path(name), path(name) + " is not supported: omit it; /openapi.json lists the supported fields");
+                        path(name),
+                        path(name) + " is not supported: omit it; /openapi.json lists the supported fields");
             }
         }
     }

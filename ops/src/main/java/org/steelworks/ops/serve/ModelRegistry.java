@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.core.spec.Thinking;
-import org.steelworks.eval.inference.GpuRoom;
+import org.steelworks.eval.inference.GpuMemoryPlan;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelSize;
@@ -39,7 +39,7 @@ final class ModelRegistry implements AutoCloseable {
      * @param tokenizer the tokenizer folder, or null for the model's own
      * @param base overrides an adapter's base model, or null
      */
-    record Place(String name, Path path, Path tokenizer, Path base) {}
+    record ModelLocation(String name, Path path, Path tokenizer, Path base) {}
 
     /**
      * The resource limits for serving.
@@ -50,8 +50,8 @@ final class ModelRegistry implements AutoCloseable {
      */
     record Settings(ModelDevice device, long memory, int slots, int waiting) {}
 
-    private static final class Shelf {
-        private final Place location;
+    private static final class ModelEntry {
+        private final ModelLocation location;
         private CompletableFuture<ServedModel> model;
         private ServedModel loaded;
         /** The model's memory, excluding weights shared with other models. */
@@ -63,18 +63,18 @@ final class ModelRegistry implements AutoCloseable {
         /** The newest checkpoint step at load time. Accessed only on the loader thread. */
         private long step;
 
-        private Shelf(Place location) {
+        private ModelEntry(ModelLocation location) {
             this.location = location;
         }
     }
 
     /** A model that stays loaded until this is closed. */
     final class Lease implements AutoCloseable {
-        private final Shelf entry;
+        private final ModelEntry entry;
         private final ServedModel model;
         private boolean closed;
 
-        private Lease(Shelf entry, ServedModel model) {
+        private Lease(ModelEntry entry, ServedModel model) {
             this.entry = entry;
             this.model = model;
         }
@@ -98,7 +98,7 @@ final class ModelRegistry implements AutoCloseable {
         }
     }
 
-    private final Map<String, Shelf> entries = new LinkedHashMap<>();
+    private final Map<String, ModelEntry> entries = new LinkedHashMap<>();
     private final Settings settings;
     /** The GPU's memory before any model was loaded, or empty on a CPU. */
     private final Optional<GpuBudget> gpu;
@@ -110,8 +110,8 @@ final class ModelRegistry implements AutoCloseable {
     private long accessCounter;
 
     /** @param locations the models, with unique names; the first is the default */
-    ModelRegistry(List<Place> locations, Settings settings) {
-        locations.forEach(location -> entries.put(location.name, new Shelf(location)));
+    ModelRegistry(List<ModelLocation> locations, Settings settings) {
+        locations.forEach(location -> entries.put(location.name, new ModelEntry(location)));
         this.settings = settings;
         this.gpu = settings.device.isGpu() ? GpuProbe.find() : Optional.empty();
         this.memory = Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
@@ -133,7 +133,7 @@ final class ModelRegistry implements AutoCloseable {
      * @param name the model's name, or null for the default
      */
     CompletionStage<Lease> lease(String name) {
-        Shelf entry;
+        ModelEntry entry;
         CompletableFuture<ServedModel> model;
         synchronized (this) {
             entry = name == null ? entries.values().iterator().next() : entries.get(name);
@@ -162,7 +162,7 @@ final class ModelRegistry implements AutoCloseable {
     }
 
     /** Reloads an idle model if its run has published a newer checkpoint. */
-    private ServedModel reloadIfNewer(Shelf entry) {
+    private ServedModel reloadIfNewer(ModelEntry entry) {
         ServedModel old = entry.loaded;
         if (old == null) {
             return load(entry);
@@ -180,7 +180,7 @@ final class ModelRegistry implements AutoCloseable {
         return load(entry);
     }
 
-    private static long newestStep(Place location) {
+    private static long newestStep(ModelLocation location) {
         try {
             return CheckpointLocation.newestStep(location.path).orElse(-1);
         } catch (IOException e) {
@@ -189,8 +189,8 @@ final class ModelRegistry implements AutoCloseable {
         }
     }
 
-    private ServedModel load(Shelf entry) {
-        Place location = entry.location;
+    private ServedModel load(ModelEntry entry) {
+        ModelLocation location = entry.location;
         try {
             entry.step = newestStep(location);
             long[] requiredBytes = new long[1];
@@ -233,7 +233,7 @@ final class ModelRegistry implements AutoCloseable {
      * evicts others.
      */
     private long unsharedBytes(String name, ModelSize size) {
-        gpu.flatMap(card -> GpuRoom.refusal(name, size, card, settings.slots, CacheRule.MIN_CONTEXT))
+        gpu.flatMap(card -> GpuMemoryPlan.refusal(name, size, card, settings.slots, CacheRule.MIN_CONTEXT))
                 .ifPresent(reason -> {
                     throw ApiError.failed(reason);
                 });
@@ -251,7 +251,7 @@ final class ModelRegistry implements AutoCloseable {
 
     private void evictUntilFits(String name, long unsharedBytes, ModelSize.Shared base) {
         for (; ; ) {
-            Shelf victim;
+            ModelEntry victim;
             synchronized (this) {
                 Set<ModelSize.Shared> bases = entries.values().stream()
                         .filter(entry -> entry.loaded != null)

@@ -11,7 +11,7 @@ import org.apache.pekko.http.javadsl.model.HttpCharsets;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.steelworks.ops.node.http.Answers;
+import org.steelworks.ops.node.http.Responses;
 
 /** Serves the chat page's static files, with a content security policy that blocks other origins. */
 final class PageFiles {
@@ -37,7 +37,7 @@ final class PageFiles {
         try (InputStream in = PageFiles.class.getResourceAsStream("page/" + name)) {
             return in == null || type == null
                     ? Optional.empty()
-                    : Optional.of(Answers.bytes(200, type, in.readAllBytes())
+                    : Optional.of(Responses.bytes(200, type, in.readAllBytes())
                             .addHeader(RawHeader.create("Content-Security-Policy", POLICY)));
         } catch (IOException e) {
             throw new UncheckedIOException("resource serve/page/" + name + " cannot be read", e);

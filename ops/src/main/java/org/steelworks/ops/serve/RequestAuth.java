@@ -59,10 +59,12 @@ final class RequestAuth {
             return;
         }
         String authorization = header(request, "Authorization").orElse("");
-        if (authorization.length() <= BEARER.length() || !authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+        if (authorization.length() <= BEARER.length()
+                || !authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
             throw ApiError.wrongKey("this server needs its key: send Authorization: Bearer KEY");
         }
-        if (!MessageDigest.isEqual(digest(authorization.substring(BEARER.length()).strip()), key.get())) {
+        if (!MessageDigest.isEqual(
+                digest(authorization.substring(BEARER.length()).strip()), key.get())) {
             throw ApiError.wrongKey("the API key is wrong");
         }
     }

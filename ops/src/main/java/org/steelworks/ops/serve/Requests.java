@@ -37,7 +37,7 @@ final class Requests {
         // OpenAI's default for this route
         OptionalLong requestedTokens = sampling.mostTokens().isPresent() ? sampling.mostTokens() : OptionalLong.of(16);
         List<Integer> maxTokens = prompts.stream()
-                .map(prompt -> RoomRule.of(prompt.length, model.contextLength(), requestedTokens, "prompt"))
+                .map(prompt -> MaxTokensRule.of(prompt.length, model.contextLength(), requestedTokens, "prompt"))
                 .toList();
         return new GenerationRequest(
                 prompts, sampling, topLogprobs, echo, maxTokens, false, ToolOptions.NONE, List.of(), Optional.empty());
@@ -51,7 +51,8 @@ final class Requests {
     static GenerationRequest chat(Fields fields, ServedModel model, ReasoningOutput output) {
         if (!model.chatUnsupportedReason().isEmpty()) {
             throw ApiError.invalid(
-                    "model", "this model does not support chat, only /v1/completions: " + model.chatUnsupportedReason());
+                    "model",
+                    "this model does not support chat, only /v1/completions: " + model.chatUnsupportedReason());
         }
         SamplingParams sampling = SamplingParams.of(fields, model.vocabulary());
         boolean logprobs = fields.flag("logprobs");
@@ -71,7 +72,7 @@ final class Requests {
                 .rejectUnknown();
         ChatRequest conversation = new ChatRequest(messages, tools.definitions(), options);
         int[] prompt = model.prompt(conversation);
-        int maxTokens = RoomRule.of(prompt.length, model.contextLength(), sampling.mostTokens(), "messages");
+        int maxTokens = MaxTokensRule.of(prompt.length, model.contextLength(), sampling.mostTokens(), "messages");
         boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText();
         Optional<ReasoningOptions> reasoning = Optional.empty();
         List<Grammar> grammars = List.of();

@@ -25,7 +25,7 @@ import org.steelworks.gpu.generate.Adjustments;
 record SamplingParams(
         int choices,
         OptionalLong mostTokens,
-        GenerationDefaults.Wish sampling,
+        GenerationDefaults.Overrides sampling,
         Adjustments adjustments,
         OptionalLong seed,
         List<String> stops,
@@ -53,7 +53,7 @@ record SamplingParams(
         return new SamplingParams(
                 fields.integer("n", 1, MAX_CHOICES).orElse(1L).intValue(),
                 maxTokens(fields),
-                new GenerationDefaults.Wish(
+                new GenerationDefaults.Overrides(
                         fields.number("temperature", 0, 100),
                         fields.integer("top_k", -1, Integer.MAX_VALUE).map(k -> (int) Math.max(0, k)),
                         // 0 keeps only the most likely token
@@ -95,11 +95,13 @@ record SamplingParams(
         OptionalLong legacyLimit =
                 optional(fields.integer("max_tokens", -1, Integer.MAX_VALUE).filter(limit -> limit >= 0));
         OptionalLong completionLimit = optional(fields.integer("max_completion_tokens", 0, Integer.MAX_VALUE));
-        if (legacyLimit.isPresent() && completionLimit.isPresent() && legacyLimit.getAsLong() != completionLimit.getAsLong()) {
+        if (legacyLimit.isPresent()
+                && completionLimit.isPresent()
+                && legacyLimit.getAsLong() != completionLimit.getAsLong()) {
             throw ApiError.invalid(
                     "max_tokens",
-                    "max_tokens " + legacyLimit.getAsLong() + " and max_completion_tokens " + completionLimit.getAsLong()
-                            + " differ: give one of them");
+                    "max_tokens " + legacyLimit.getAsLong() + " and max_completion_tokens "
+                            + completionLimit.getAsLong() + " differ: give one of them");
         }
         return completionLimit.isPresent() ? completionLimit : legacyLimit;
     }

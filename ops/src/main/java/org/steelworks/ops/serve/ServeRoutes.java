@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.steelworks.eval.inference.GenerationDefaults;
-import org.steelworks.ops.node.http.Answers;
+import org.steelworks.ops.node.http.Responses;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -83,7 +83,7 @@ final class ServeRoutes {
     }
 
     private static CompletionStage<HttpResponse> respond(JsonNode body) {
-        return CompletableFuture.completedFuture(Answers.json(200, body));
+        return CompletableFuture.completedFuture(Responses.json(200, body));
     }
 
     private CompletionStage<HttpResponse> complete(byte[] body, Client client) {
@@ -131,8 +131,8 @@ final class ServeRoutes {
     /** Describes a model without loading it. */
     private ObjectNode model(String name) {
         if (!registry.names().contains(name)) {
-            throw ApiError.noSuchModel("there is no model '" + name + "' here, only " + String.join(", ", registry.names())
-                    + " (GET /v1/models)");
+            throw ApiError.noSuchModel("there is no model '" + name + "' here, only "
+                    + String.join(", ", registry.names()) + " (GET /v1/models)");
         }
         ObjectNode description = JsonNodeFactory.instance
                 .objectNode()
@@ -174,8 +174,12 @@ final class ServeRoutes {
                 Tokenizer tokenizer = lease.model().tokenizer();
                 ObjectNode info =
                         JsonNodeFactory.instance.objectNode().put("tokenizer_class", "PreTrainedTokenizerFast");
-                info.put("eos_token", tokenLabel(lease.model(), tokenizer.special().eos()));
-                info.put("pad_token", tokenLabel(lease.model(), tokenizer.special().pad()));
+                info.put(
+                        "eos_token",
+                        tokenLabel(lease.model(), tokenizer.special().eos()));
+                info.put(
+                        "pad_token",
+                        tokenLabel(lease.model(), tokenizer.special().pad()));
                 Optional<ChatTemplateText> template = lease.model().chatTemplate();
                 info.put(
                         "bos_token",
@@ -184,7 +188,7 @@ final class ServeRoutes {
                                         lease.model(),
                                         IntStream.of(tokenizer.promptStart()).findFirst())));
                 info.put("chat_template", template.map(ChatTemplateText::text).orElse(null));
-                return Answers.json(200, info);
+                return Responses.json(200, info);
             } catch (IOException e) {
                 throw ApiError.failed("the tokenizer cannot be read: " + e.getMessage());
             }
@@ -211,7 +215,7 @@ final class ServeRoutes {
                 for (int id : ids) {
                     tokens.add(id);
                 }
-                return Answers.json(200, body);
+                return Responses.json(200, body);
             }
         });
     }
@@ -224,7 +228,7 @@ final class ServeRoutes {
                         .orElseThrow(() -> ApiError.invalid("tokens", "tokens must be a list of token ids"));
                 fields.rejectUnknown();
                 int[] ids = Requests.ids(tokens, lease.model(), "tokens");
-                return Answers.json(
+                return Responses.json(
                         200,
                         JsonNodeFactory.instance
                                 .objectNode()

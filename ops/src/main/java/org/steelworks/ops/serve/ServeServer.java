@@ -28,8 +28,8 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.gpu.model.ComputeCancelled;
-import org.steelworks.ops.node.http.Answers;
 import org.steelworks.ops.node.http.HttpServer;
+import org.steelworks.ops.node.http.Responses;
 
 /** The model server's HTTP layer: connections, authentication and error responses. */
 final class ServeServer implements AutoCloseable {
@@ -62,7 +62,7 @@ final class ServeServer implements AutoCloseable {
     private final RequestAuth auth;
     private final ServeMetrics metrics;
     private final Address address;
-    private final OpenAnswers inFlight = new OpenAnswers();
+    private final InFlightRequests inFlight = new InFlightRequests();
     private final AtomicBoolean closing = new AtomicBoolean();
     private ServerBinding binding;
 
@@ -80,8 +80,9 @@ final class ServeServer implements AutoCloseable {
     static CompletionStage<ServeServer> start(
             ActorSystem<?> system, Address address, ModelRegistry registry, ReasoningOutput reasoning) {
         ServeServer server = new ServeServer(system, address, registry, reasoning);
-        ServerBuilder builder =
-                Http.get(system).newServerAt(address.host, address.port).withSettings(HttpServer.withoutHeaderLogging(system));
+        ServerBuilder builder = Http.get(system)
+                .newServerAt(address.host, address.port)
+                .withSettings(HttpServer.withoutHeaderLogging(system));
         if (address.tls.isPresent()) {
             builder = builder.enableHttps(ConnectionContext.httpsServer(address.tls.get()));
         }
@@ -161,10 +162,10 @@ final class ServeServer implements AutoCloseable {
 
     private HttpResponse publicRoute(String path, boolean isGetOrHead) {
         if (isGetOrHead && path.equals("/health")) {
-            return Answers.text(closing.get() ? 503 : 200, closing.get() ? "ending\n" : "ok\n");
+            return Responses.text(closing.get() ? 503 : 200, closing.get() ? "ending\n" : "ok\n");
         }
         if (isGetOrHead && path.equals("/metrics")) {
-            return Answers.text(200, metrics.text());
+            return Responses.text(200, metrics.text());
         }
         return (isGetOrHead ? PageFiles.at(path) : Optional.<HttpResponse>empty())
                 .orElseThrow(() -> ApiError.noSuchRoute(
@@ -187,7 +188,7 @@ final class ServeServer implements AutoCloseable {
             LOG.warn("{} failed", path, cause);
             error = ApiError.failed("the server failed to handle the request: " + cause);
         }
-        HttpResponse response = Answers.json(error.status(), error.json());
+        HttpResponse response = Responses.json(error.status(), error.json());
         if (error.status() == 401) {
             response = response.addHeader(RawHeader.create("WWW-Authenticate", "Bearer realm=\"steelworks\""));
         }

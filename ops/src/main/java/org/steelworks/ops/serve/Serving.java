@@ -126,8 +126,8 @@ public final class Serving implements AutoCloseable {
     }
 
     /** Parses the model arguments. A name defaults to the last segment of the path. */
-    static List<ModelRegistry.Place> locations(List<String> models, Path tokenizer, Path base) {
-        List<ModelRegistry.Place> locations = new ArrayList<>();
+    static List<ModelRegistry.ModelLocation> locations(List<String> models, Path tokenizer, Path base) {
+        List<ModelRegistry.ModelLocation> locations = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String model : models) {
             int equals = model.indexOf('=');
@@ -139,7 +139,8 @@ public final class Serving implements AutoCloseable {
                 throw new IllegalArgumentException(
                         "two models are called " + name + ": give one another name, as in OTHER=" + path);
             }
-            locations.add(new ModelRegistry.Place(name, path, tokenizer, base != null && isAdapter(path) ? base : null));
+            locations.add(new ModelRegistry.ModelLocation(
+                    name, path, tokenizer, base != null && isAdapter(path) ? base : null));
         }
         if (base != null && locations.stream().allMatch(location -> location.base() == null)) {
             throw new IllegalArgumentException(

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /** Streams generated output as server-sent events. */
-final class StreamedAnswer implements Choice.Reader {
+final class StreamedAnswer implements Choice.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(StreamedAnswer.class);
 
     private final AnswerFormat format;
@@ -60,7 +60,7 @@ final class StreamedAnswer implements Choice.Reader {
     }
 
     @Override
-    public synchronized void onText(int choice, String text, List<WrittenToken> tokens) {
+    public synchronized void onText(int choice, String text, List<OutputToken> tokens) {
         if (!failed) {
             send(format.delta(choice, text, tokens).toString());
         }

@@ -57,7 +57,8 @@ final class TemplateOptions {
             if (kwargs.size() > MAX_OPTIONS) {
                 throw ApiError.invalid(KWARGS, KWARGS + " has " + kwargs.size() + " keys: give at most " + MAX_OPTIONS);
             }
-            kwargs.fieldNames().forEachRemaining(name -> kwargFields.node(name)
+            kwargs.fieldNames().forEachRemaining(name -> kwargFields
+                    .node(name)
                     .ifPresent(value -> options.put(name, checked(kwargFields.path(name), name, value, templateUses))));
         });
         return options;

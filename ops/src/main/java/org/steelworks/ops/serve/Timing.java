@@ -4,18 +4,18 @@ import java.time.Duration;
 import java.util.List;
 
 /** Wraps a reader and records the times of its first and last event, for latency metrics. */
-final class Timing implements Choice.Reader {
-    private final Choice.Reader reader;
+final class Timing implements Choice.Listener {
+    private final Choice.Listener reader;
     private final long startNs = System.nanoTime();
     private volatile long firstEventNs;
     private volatile long lastEventNs;
 
-    Timing(Choice.Reader reader) {
+    Timing(Choice.Listener reader) {
         this.reader = reader;
     }
 
     @Override
-    public void onText(int choice, String text, List<WrittenToken> tokens) {
+    public void onText(int choice, String text, List<OutputToken> tokens) {
         markEvent();
         reader.onText(choice, text, tokens);
     }
@@ -53,7 +53,11 @@ final class Timing implements Choice.Reader {
     /** Records the latency and token metrics, if any output was produced. */
     void recordMetrics(ServeMetrics metrics, int promptTokens, int tokens) {
         if (firstEventNs != 0) {
-            metrics.recordCompletion(promptTokens, tokens, Duration.ofNanos(firstEventNs - startNs), Duration.ofNanos(lastEventNs - firstEventNs));
+            metrics.recordCompletion(
+                    promptTokens,
+                    tokens,
+                    Duration.ofNanos(firstEventNs - startNs),
+                    Duration.ofNanos(lastEventNs - firstEventNs));
         }
     }
 }

@@ -32,7 +32,8 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol;
  * protocol number.
  */
 class WireShapesTest {
-    private static final Path GOLDEN_FILE = Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
+    private static final Path GOLDEN_FILE =
+            Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
     private static final Path FRAMES = Path.of("../cluster-core/src/main/sbe/steel-frames.xml");
     private static final String PACKAGE_PREFIX = "org.steelworks.";
 

@@ -31,8 +31,8 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 import org.steelworks.ops.jobs.eval.EvalProtocol;
 import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.transfer.copy.CopyProtocol;
@@ -53,7 +53,7 @@ class WrongMessageTest implements Fuzzed {
     void shouldReadOrRefuseAnyBytes(Random random) throws Exception {
         ActorTestKit kit = ActorTestKit.create();
         try {
-            for (WrongInputs inputs : inputs(kit)) {
+            for (MalformedInputs inputs : inputs(kit)) {
                 inputs.run(500, random);
             }
         } finally {
@@ -62,19 +62,19 @@ class WrongMessageTest implements Fuzzed {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws Exception {
+    public List<MalformedInputs> readers(Path folder) throws Exception {
         return inputs(ActorTestKit.create());
     }
 
-    private static List<WrongInputs> inputs(ActorTestKit kit) {
+    private static List<MalformedInputs> inputs(ActorTestKit kit) {
         Serialization serialization = SerializationExtension.get(Adapter.toClassic(kit.system()));
-        List<WrongInputs> all = new ArrayList<>();
+        List<MalformedInputs> all = new ArrayList<>();
         for (Object message : messages(kit)) {
             Serializer serializer = serialization.findSerializerFor(message);
             String manifest = Serializers.manifestFor(serializer, message);
             byte[] sample = serialization.serialize(message).get();
             assertThat(read(serialization, sample, serializer, manifest)).hasSameClassAs(message);
-            all.add(new WrongInputs(
+            all.add(new MalformedInputs(
                     List.of(sample),
                     Exception.class,
                     MAX_MEMORY,
@@ -84,7 +84,9 @@ class WrongMessageTest implements Fuzzed {
     }
 
     private static Object read(Serialization serialization, byte[] bytes, Serializer serializer, String manifest) {
-        return serialization.deserialize(bytes, serializer.identifier(), manifest).get();
+        return serialization
+                .deserialize(bytes, serializer.identifier(), manifest)
+                .get();
     }
 
     private static List<Object> messages(ActorTestKit kit) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.eval.inference.TokenText;
+import org.steelworks.eval.inference.Detokenizer;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import org.steelworks.ops.run.finetune.AnswerJudge;
 import org.steelworks.ops.run.finetune.TuningRun;
@@ -98,9 +98,11 @@ class BaseModelTest {
         Files.delete(model.resolve("vocab.json"));
         String tokenizerOverride = "model.tokenizer=" + model;
 
-        assertThat(read("sft", tokenizerOverride).training().examples().template()).isEqualTo("qwen");
+        assertThat(read("sft", tokenizerOverride).training().examples().template())
+                .isEqualTo("qwen");
         removeChatMl();
-        assertThat(read("sft", tokenizerOverride).training().examples().template()).isEqualTo("plain");
+        assertThat(read("sft", tokenizerOverride).training().examples().template())
+                .isEqualTo("plain");
     }
 
     @Test
@@ -211,7 +213,7 @@ class BaseModelTest {
 
     private String answer(String prompt, String generated) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(model)) {
-            TokenText text = TokenText.answering(tokenizer, tokenizer.encode(prompt));
+            Detokenizer text = Detokenizer.answering(tokenizer, tokenizer.encode(prompt));
             return IntStream.of(tokenizer.encode(generated)).mapToObj(text::add).collect(Collectors.joining());
         }
     }

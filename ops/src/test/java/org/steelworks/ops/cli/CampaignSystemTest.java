@@ -16,8 +16,8 @@ import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.lab.drill.Campaign;
 import org.steelworks.ops.lab.drill.DrillRun;
 import org.steelworks.ops.lab.drill.FaultKind;
+import org.steelworks.ops.lab.drill.FaultOutcome;
 import org.steelworks.ops.lab.drill.FaultPlan;
-import org.steelworks.ops.lab.drill.Observed;
 import org.steelworks.ops.lab.drill.Recoveries;
 import org.steelworks.ops.lab.drill.StepClock;
 
@@ -40,7 +40,9 @@ class CampaignSystemTest {
     /** The worker count at the start of each part of the long form. */
     private static final List<Integer> WORKERS_PER_PART = List.of(1, 4, 2, 3);
     // detects a lost machine sooner than in production, where a saturated CPU can look like a failure
-    private static final String[] FAST_FAILURE_DETECTION = {"-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s"};
+    private static final String[] FAST_FAILURE_DETECTION = {
+        "-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s"
+    };
 
     @TempDir
     private Path dir;
@@ -103,11 +105,11 @@ class CampaignSystemTest {
                 });
     }
 
-    private static List<Observed> injectFaults(Campaign campaign, long seed, double seconds) throws Exception {
+    private static List<FaultOutcome> injectFaults(Campaign campaign, long seed, double seconds) throws Exception {
         return campaign.run(FaultPlan.of(seed, MEAN_SECONDS, seconds, MACHINES, WORKERS, LONG), 120);
     }
 
-    private static List<FaultKind> injectedKinds(List<Observed> faults) {
+    private static List<FaultKind> injectedKinds(List<FaultOutcome> faults) {
         return faults.stream()
                 .filter(result -> result.note().isEmpty())
                 .map(result -> result.fault().kind())
@@ -118,11 +120,13 @@ class CampaignSystemTest {
      * Runs the campaign in parts. A fault is skipped if its machine is already down, so each part is sized for its
      * share of the faults that remain to be injected.
      */
-    private static List<Observed> runInParts(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
+    private static List<FaultOutcome> runInParts(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
             throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
-        List<Observed> faults = new ArrayList<>();
-        for (int part = 0; part < WORKERS_PER_PART.size() || injectedKinds(faults).size() < FAULTS; part++) {
+        List<FaultOutcome> faults = new ArrayList<>();
+        for (int part = 0;
+                part < WORKERS_PER_PART.size() || injectedKinds(faults).size() < FAULTS;
+                part++) {
             if (part < WORKERS_PER_PART.size()) {
                 int workers = WORKERS_PER_PART.get(part);
                 await("the run is scaled").atMost(LabRun.DEADLINE).until(() -> scale.to(workers));
@@ -138,8 +142,9 @@ class CampaignSystemTest {
     @Test
     void shouldMatchAFaultFreeRunBitForBit() throws Exception {
         long seed = Long.getLong("steel.seed", 5);
-        try (LabRun commands =
-                LONG ? LabRun.withSharedDatabase(dir.resolve("lab"), 1, FAST_FAILURE_DETECTION) : new LabRun(dir.resolve("lab"), FAST_FAILURE_DETECTION)) {
+        try (LabRun commands = LONG
+                ? LabRun.withSharedDatabase(dir.resolve("lab"), 1, FAST_FAILURE_DETECTION)
+                : new LabRun(dir.resolve("lab"), FAST_FAILURE_DETECTION)) {
             Path recipe = commands.machinesWithDrillRun(MACHINES);
             List<TrainedRun> runs = commands.submitted(recipe);
             StepClock steps = new StepClock(runs.stream().map(TrainedRun::dir).toArray(Path[]::new));
@@ -152,7 +157,8 @@ class CampaignSystemTest {
 
             loseAllState(commands, campaign, steps);
 
-            List<Observed> faults = LONG ? runInParts(campaign, steps, scale, seed) : injectFaults(campaign, seed, 20);
+            List<FaultOutcome> faults =
+                    LONG ? runInParts(campaign, steps, scale, seed) : injectFaults(campaign, seed, 20);
             System.out.printf(
                     "seed %d: %d faults, %d of them done, %d steps%n",
                     seed, faults.size(), injectedKinds(faults).size(), steps.last());

@@ -102,7 +102,10 @@ abstract class ChangingDataScenario {
 
     /** Stops a job at least 30 steps after the given data change applies. */
     void stopAfter(String id, Path run, int change) {
-        await(id, job -> lastStepBeforeChange(run, change) >= 0 && job.path("step").asLong() >= lastStepBeforeChange(run, change) + 30);
+        await(
+                id,
+                job -> lastStepBeforeChange(run, change) >= 0
+                        && job.path("step").asLong() >= lastStepBeforeChange(run, change) + 30);
         assertThat(steel("stop", id).exitCode()).isZero();
         await(id, job -> job.path("state").asText().equals("stopped"));
     }

@@ -146,7 +146,8 @@ class CheckpointCommandsTest {
     @Test
     void theCardHasTheEvaluationOfTheseWeights() throws IOException {
         Path benchmark = Files.createDirectories(folder.resolve("exam/test"));
-        Files.writeString(benchmark.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,one,1,2,3,4,B\n1,two,1,2,3,4,A\n");
+        Files.writeString(
+                benchmark.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,one,1,2,3,4,B\n1,two,1,2,3,4,A\n");
         CliRun before = CliRun.of("export", run, "--out", folder.resolve("before"));
         assertThat(before.exitCode()).as(before.err()).isZero();
         assertThat(folder.resolve("before/README.md")).content().contains("No evaluation");

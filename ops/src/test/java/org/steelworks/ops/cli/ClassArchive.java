@@ -24,13 +24,13 @@ public final class ClassArchive implements TestExecutionListener {
     private static final String ORIGINAL_CLASS_PATH = System.getProperty(CLASS_PATH);
 
     /** The archive, created once per JVM for the first system test. */
-    private static final class Made {
-        private static final Made INSTANCE = new Made();
+    private static final class LazyArchive {
+        private static final LazyArchive INSTANCE = new LazyArchive();
 
         private final String classPath;
         private final Path archive;
 
-        private Made() {
+        private LazyArchive() {
             try {
                 Path folder = Files.createTempDirectory("steel-classes");
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(folder)));
@@ -57,8 +57,8 @@ public final class ClassArchive implements TestExecutionListener {
     @Override
     public void executionStarted(TestIdentifier test) {
         if (startsProcesses(test)) {
-            System.setProperty(CLASS_PATH, Made.INSTANCE.classPath);
-            System.setProperty(WorkerJvm.CLASSES, Made.INSTANCE.archive.toString());
+            System.setProperty(CLASS_PATH, LazyArchive.INSTANCE.classPath);
+            System.setProperty(WorkerJvm.CLASSES, LazyArchive.INSTANCE.archive.toString());
         }
     }
 

@@ -64,13 +64,13 @@ class ClusterCommandsSystemTest {
 
     private String url = "http://127.0.0.1:1";
 
-    private record Ended(int exitCode, String out, String err) {}
+    private record CommandResult(int exitCode, String out, String err) {}
 
     @Test
     void aJobIsSubmittedFollowedThroughARestartStoppedAndResumed() throws Exception {
         Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), STEPS);
         String id;
-        CompletableFuture<Ended> following;
+        CompletableFuture<CommandResult> following;
         int port;
         try (LocalNode node = node(0)) {
             url = node.url();
@@ -110,7 +110,8 @@ class ClusterCommandsSystemTest {
     private void assertFolderOfAnotherRecipeIsLeftAlone(String finishedJobId, Path recipe) throws Exception {
         Path folder = Path.of(job(finishedJobId).path("dir").asText());
         String resolved = Files.readString(folder.resolve("recipe.resolved.yaml"));
-        Ended submitted = steel("submit", recipe.toString(), "--dir", folder.toString(), "--set", "train.seed=4711");
+        CommandResult submitted =
+                steel("submit", recipe.toString(), "--dir", folder.toString(), "--set", "train.seed=4711");
         assertEquals(0, submitted.exitCode(), submitted.err());
         String id = submitted.out().strip();
         awaitJob(id, job -> job.path("state").asText().equals("failed"));
@@ -125,7 +126,7 @@ class ClusterCommandsSystemTest {
     }
 
     private String submit(Path recipe) {
-        Ended submitted = steel("submit", recipe.toString(), "--key", "one");
+        CommandResult submitted = steel("submit", recipe.toString(), "--key", "one");
         assertEquals(0, submitted.exitCode(), submitted.err());
         return submitted.out().strip();
     }
@@ -179,25 +180,26 @@ class ClusterCommandsSystemTest {
     }
 
     /** Checks that {@code logs -f} printed exactly the log file. */
-    private void assertFollowed(CompletableFuture<Ended> following, String id) throws Exception {
-        Ended result = following.get(DEADLINE_S, TimeUnit.SECONDS);
+    private void assertFollowed(CompletableFuture<CommandResult> following, String id) throws Exception {
+        CommandResult result = following.get(DEADLINE_S, TimeUnit.SECONDS);
         assertEquals(0, result.exitCode(), result.err());
         assertEquals(log(id), result.out());
     }
 
     private void assertRefusals(String id) throws Exception {
-        Ended unknown = steel("job", "nothing-0007");
+        CommandResult unknown = steel("job", "nothing-0007");
         assertEquals(CommandFailure.NOT_FOUND, unknown.exitCode());
         assertTrue(unknown.err().contains("nothing-0007"), unknown.err());
         assertEquals(CommandFailure.FAILED, steel("stop", id).exitCode(), "an ended job cannot be stopped");
-        Ended reused = steel("submit", dir.resolve("work/tiny.yaml").toString(), "--key", "one", "--priority", "3");
+        CommandResult reused =
+                steel("submit", dir.resolve("work/tiny.yaml").toString(), "--key", "one", "--priority", "3");
         assertEquals(CommandFailure.USAGE, reused.exitCode(), "a key is of one request");
         assertTrue(reused.err().contains("the key 'one' was used for another request"), reused.err());
         Path unknownToken = Files.writeString(dir.resolve("foreign"), "steel_0123\n");
-        Ended refused = execute("jobs", "--cluster", url, "--token-file", unknownToken.toString());
+        CommandResult refused = execute("jobs", "--cluster", url, "--token-file", unknownToken.toString());
         assertEquals(CommandFailure.UNAUTHORISED, refused.exitCode());
         Path wrong = Files.writeString(dir.resolve("wrong.yaml"), "kind: pretrain\nmodle: {}\n");
-        Ended recipe = steel("submit", wrong.toString());
+        CommandResult recipe = steel("submit", wrong.toString());
         assertEquals(CommandFailure.USAGE, recipe.exitCode());
         assertTrue(recipe.err().contains("wrong.yaml") && recipe.err().contains("modle"), recipe.err());
     }
@@ -207,7 +209,7 @@ class ClusterCommandsSystemTest {
     }
 
     private JsonNode job(String id) throws Exception {
-        Ended result = steel("job", id, "--json");
+        CommandResult result = steel("job", id, "--json");
         assertEquals(0, result.exitCode(), result.err());
         return JSON.readTree(result.out());
     }
@@ -227,7 +229,7 @@ class ClusterCommandsSystemTest {
         return names;
     }
 
-    private Ended steel(String... arguments) {
+    private CommandResult steel(String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of(
                 "--cluster",
@@ -237,12 +239,12 @@ class ClusterCommandsSystemTest {
         return execute(all.toArray(String[]::new));
     }
 
-    private static Ended execute(String... arguments) {
+    private static CommandResult execute(String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         int exitCode = SteelMain.execute(
                 new Streams(InputStream.nullInputStream(), new PrintWriter(out), new PrintWriter(err), false),
                 arguments);
-        return new Ended(exitCode, out.toString(), err.toString());
+        return new CommandResult(exitCode, out.toString(), err.toString());
     }
 }

@@ -81,7 +81,8 @@ class ClusterCommandsTest {
                 CliRun.of("jobs", "--cluster", deadUrl + "," + server.url(), "--token-file", server.tokens.tokenFile());
         assertThat(status.exitCode()).as(status.err()).isZero();
 
-        CliRun none = CliRun.of("jobs", "--cluster", deadUrl + "," + deadUrl, "--token-file", server.tokens.tokenFile());
+        CliRun none =
+                CliRun.of("jobs", "--cluster", deadUrl + "," + deadUrl, "--token-file", server.tokens.tokenFile());
         assertThat(none.err()).contains("no cluster answers at " + deadUrl + " (nothing listens there)");
     }
 
@@ -100,7 +101,8 @@ class ClusterCommandsTest {
 
             // with two connections in the backlog, the kernel ignores new ones, like a powered-off machine
             try (Socket second = new Socket(hangingServer.getInetAddress(), hangingServer.getLocalPort())) {
-                CliRun changed = steelWithFirstNode(hangingServer, "token", "create", "--role", "viewer", "--name", "ada");
+                CliRun changed =
+                        steelWithFirstNode(hangingServer, "token", "create", "--role", "viewer", "--name", "ada");
                 assertThat(changed.exitCode()).as(changed.err()).isZero();
             }
         }

@@ -275,7 +275,9 @@ class ControlNodesSystemTest {
         runs.remove(leader);
         TrainedRun survivingCopy = runs.values().iterator().next();
         long before = survivingCopy.steps();
-        await("another control node goes on with it").atMost(DEADLINE).until(() -> survivingCopy.steps() > before + 100);
+        await("another control node goes on with it")
+                .atMost(DEADLINE)
+                .until(() -> survivingCopy.steps() > before + 100);
 
         for (String node : runs.keySet()) {
             CliRun jobs = runAt(node, "jobs");

@@ -96,7 +96,8 @@ class CudaBudgetSystemTest {
 
         // Each request reserves 1.1 GiB of cache, so they do not all fit at once.
         // Logits of zero give the byte 0, which stops it.
-        for (String answer : sendEightRequests(url, "\"max_tokens\": 8000, \"stop\": \"\\u0000\", \"temperature\": 0")) {
+        for (String answer :
+                sendEightRequests(url, "\"max_tokens\": 8000, \"stop\": \"\\u0000\", \"temperature\": 0")) {
             assertThat(answer).contains("\"finish_reason\":\"stop\"");
         }
         for (String answer : sendEightRequests(url, "\"max_tokens\": 4, \"temperature\": 0")) {

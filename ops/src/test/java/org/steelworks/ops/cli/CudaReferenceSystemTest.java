@@ -67,9 +67,11 @@ class CudaReferenceSystemTest {
                 RunRecipes.reader().read(recipe, Overrides.none()).training();
         Path singleProcessDir = Files.createDirectory(folder.resolve("alone"));
         try (ReferenceScorer scorer = new ReferenceScorer(ReferenceScorer.Settings.of(spec), folder.resolve("other"))) {
-            ExampleRows.write(TuningExamples.request(spec), spec.data().order(), singleProcessDir, scorer, RowsProgress.NONE);
+            ExampleRows.write(
+                    TuningExamples.request(spec), spec.data().order(), singleProcessDir, scorer, RowsProgress.NONE);
         }
-        assertThat(Disk.list(singleProcessDir.resolve("train-1"), file -> file.toString().endsWith(".bin")))
+        assertThat(Disk.list(singleProcessDir.resolve("train-1"), file -> file.toString()
+                        .endsWith(".bin")))
                 .isNotEmpty()
                 .allSatisfy(shard -> assertThat(shard)
                         .hasSameBinaryContentAs(run.resolve("examples").resolve(singleProcessDir.relativize(shard))));

@@ -87,7 +87,8 @@ class CudaRunsSystemTest {
      * Compares a GPU run with a CPU run. With {@code kill}, a third run loses one of its two workers and must be
      * bit-identical to the fault-free GPU run.
      */
-    private static void compare(String kind, int rank, String precision, String reduceDtype, boolean kill) throws IOException {
+    private static void compare(String kind, int rank, String precision, String reduceDtype, boolean kill)
+            throws IOException {
         Path recipe = recipe(kind, rank, precision, reduceDtype);
         Job cpu = submit(recipe, "cpu", 1);
         Job gpu = submit(recipe, "cuda", 1);

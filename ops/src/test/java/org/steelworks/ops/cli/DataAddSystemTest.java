@@ -37,7 +37,10 @@ class DataAddSystemTest extends ChangingDataScenario {
             assertThat(added.exitCode()).as(added.err()).isZero();
             assertThat(added.err()).contains("1 shard more, 32 blocks");
             assertInvalidAdditionsRejected(id, extraShards);
-            await(id, job -> lastStepBeforeChange(run, 0) >= 0 && job.path("step").asLong() >= lastStepBeforeChange(run, 0) + 30);
+            await(
+                    id,
+                    job -> lastStepBeforeChange(run, 0) >= 0
+                            && job.path("step").asLong() >= lastStepBeforeChange(run, 0) + 30);
             assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(40);
             SteelProcess.kill(node);
         } finally {

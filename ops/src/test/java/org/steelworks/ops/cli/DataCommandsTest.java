@@ -490,7 +490,8 @@ class DataCommandsTest {
         changed.set("pad_token", changed.get("eos_token"));
         Files.writeString(config, changed.toString());
 
-        CliRun run = CliRun.of("pack", "--in", in, "--tokenizer", tokenizer, "--out", folder.resolve("s"), "--block", 4);
+        CliRun run =
+                CliRun.of("pack", "--in", in, "--tokenizer", tokenizer, "--out", folder.resolve("s"), "--block", 4);
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.err()).contains("train.ignore_index: 261").contains("-100");
         CliRun usual = CliRun.of(

@@ -34,7 +34,10 @@ class DataMixSystemTest extends ChangingDataScenario {
             assertThat(mixed.exitCode()).as(mixed.err()).isZero();
             assertThat(mixed.err()).contains("Job " + id + " has new weights: set 0 1.0, set 1 0.5");
             assertInvalidWeightsRejected(id);
-            await(id, job -> lastStepBeforeChange(run, 0) >= 0 && job.path("step").asLong() >= lastStepBeforeChange(run, 0) + 30);
+            await(
+                    id,
+                    job -> lastStepBeforeChange(run, 0) >= 0
+                            && job.path("step").asLong() >= lastStepBeforeChange(run, 0) + 30);
             assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(40);
             CliRun added = steel("data", "add", id, TinyRun.writeMore(dir, "evenmore", 13), "--set", "1");
             assertThat(added.exitCode()).as(added.err()).isZero();
@@ -46,7 +49,10 @@ class DataMixSystemTest extends ChangingDataScenario {
         }
         node = startCluster(port);
         try {
-            await(id, job -> lastStepBeforeChange(run, 2) >= 0 && job.path("step").asLong() >= lastStepBeforeChange(run, 2) + 10);
+            await(
+                    id,
+                    job -> lastStepBeforeChange(run, 2) >= 0
+                            && job.path("step").asLong() >= lastStepBeforeChange(run, 2) + 10);
             assertThat(steel("stop", id).exitCode()).isZero();
             await(id, job -> job.path("state").asText().equals("stopped"));
             CliRun mixed = steel("data", "mix", id, "0=2", "1=3");

@@ -89,8 +89,8 @@ class DataNodesSystemTest {
         return files;
     }
 
-    private CleaningFolder folder(String out) {
-        return new CleaningFolder(folder.resolve(out));
+    private PreprocessingFolder folder(String out) {
+        return new PreprocessingFolder(folder.resolve(out));
     }
 
     /** Reads a report without its timings and output path. */

@@ -20,7 +20,8 @@ import org.steelworks.ops.lab.drill.DrillRun;
 /** {@code steel drill campaign} from its command line to its report. {@link CampaignSystemTest} is the short form. */
 @Tag("long")
 class DrillCampaignSystemTest {
-    private static final List<String> SMALL_JVM_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
+    private static final List<String> SMALL_JVM_FLAGS =
+            List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
     private static final int SECONDS = 30;
 
     @TempDir

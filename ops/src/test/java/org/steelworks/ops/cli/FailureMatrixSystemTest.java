@@ -50,7 +50,8 @@ class FailureMatrixSystemTest {
         List<Method> rows = Arrays.stream(LabFaults.class.getDeclaredMethods())
                 .filter(row -> row.isAnnotationPresent(Faults.class))
                 .filter(row -> SELECTED_FAULTS.contains("all")
-                        || Arrays.stream(numbers(row)).anyMatch(number -> SELECTED_FAULTS.contains(Integer.toString(number))))
+                        || Arrays.stream(numbers(row))
+                                .anyMatch(number -> SELECTED_FAULTS.contains(Integer.toString(number))))
                 .sorted(Comparator.comparing(FailureMatrixSystemTest::numbers, Arrays::compare))
                 .toList();
         assertThat(rows).as("faults of a lab among %s", SELECTED_FAULTS).isNotEmpty();

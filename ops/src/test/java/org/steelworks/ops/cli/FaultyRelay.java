@@ -32,7 +32,8 @@ public final class FaultyRelay implements AutoCloseable {
      * @param times how many connections get the fault
      * @param onFault runs at each fault
      */
-    public FaultyRelay(String server, Fault fault, long faultOffset, int times, Callable<?> onFault) throws IOException {
+    public FaultyRelay(String server, Fault fault, long faultOffset, int times, Callable<?> onFault)
+            throws IOException {
         this.fault = fault;
         this.faultOffset = faultOffset;
         this.faults = new AtomicInteger(times);

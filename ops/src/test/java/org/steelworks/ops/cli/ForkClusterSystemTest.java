@@ -55,7 +55,9 @@ class ForkClusterSystemTest {
             for (String node : List.of("worker", NodeProcesses.CONTROL)) {
                 awaitNextCheckpoint(fork);
                 cluster.kill(node);
-                assertThat(newestCheckpointStep(fork)).as("the replay was under way").isLessThan(390);
+                assertThat(newestCheckpointStep(fork))
+                        .as("the replay was under way")
+                        .isLessThan(390);
                 if (node.equals("worker")) {
                     cluster.start(node, "gpu", "worker.slots = 1");
                 } else {
@@ -71,7 +73,9 @@ class ForkClusterSystemTest {
 
     private static void awaitNextCheckpoint(Path run) throws IOException {
         long before = newestCheckpointStep(run);
-        await().atMost(WAIT).ignoreExceptionsInstanceOf(IOException.class).until(() -> newestCheckpointStep(run) > before);
+        await().atMost(WAIT)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> newestCheckpointStep(run) > before);
     }
 
     private static long newestCheckpointStep(Path run) throws IOException {

@@ -69,7 +69,8 @@ class HostsSystemTest {
     /** @param ready the script for {@code steel hosts ready}; releases without that command exit with code 2 */
     private Path release(String version, String missing, int lifetimeSeconds, String ready) throws Exception {
         Path folder = Files.createDirectories(dir.resolve("steelworks-" + version));
-        Path program = Files.writeString(folder.resolve("steel"), PROGRAM.formatted(version, missing, lifetimeSeconds, ready));
+        Path program =
+                Files.writeString(folder.resolve("steel"), PROGRAM.formatted(version, missing, lifetimeSeconds, ready));
         assertThat(program.toFile().setExecutable(true)).isTrue();
         Path archive = dir.resolve("steelworks-" + version + ".tar.gz");
         run(

@@ -23,7 +23,16 @@ class HttpsClusterTest {
     private LocalNode start() throws Exception {
         Path certificates = dir.resolve("c");
         CliRun result = CliRun.of(
-                "cert", "init", "--host", EXTERNAL_HOST, "--port", FreePort.find(), "--data-port", 0, "--dir", certificates);
+                "cert",
+                "init",
+                "--host",
+                EXTERNAL_HOST,
+                "--port",
+                FreePort.find(),
+                "--data-port",
+                0,
+                "--dir",
+                certificates);
         assertThat(result.exitCode()).as(result.err()).isZero();
         Path settings = JoinBundle.read(certificates.resolve("node-1.join")).unpack(dir.resolve("node"), 0, true);
         LocalNode.Options options = NodeFile.read(settings, LocalSettings.NONE).options();
@@ -37,8 +46,7 @@ class HttpsClusterTest {
             Path authority = dir.resolve("node").resolve("ca.pem");
             assertThat(url).startsWith("https://" + EXTERNAL_HOST + ":");
 
-            CliRun withCa =
-                    CliRun.of("status", "--cluster", url, "--ca", authority, "--token-file", node.tokenFile());
+            CliRun withCa = CliRun.of("status", "--cluster", url, "--ca", authority, "--token-file", node.tokenFile());
             assertThat(withCa.exitCode()).as(withCa.err()).isZero();
             assertThat(withCa.out()).contains("@" + EXTERNAL_HOST + ":");
 

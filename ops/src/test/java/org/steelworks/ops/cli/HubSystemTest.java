@@ -95,7 +95,7 @@ class HubSystemTest {
     void aRunResumesWithoutTheHubAfterTheBranchMoved() throws Exception {
         steel(0, "data show sft.yaml");
         steel(0, "plan sft.yaml");
-        assertThat(server.downloads()).noneMatch(LocalHub.Seen::cdn);
+        assertThat(server.downloads()).noneMatch(LocalHub.RecordedRequest::cdn);
         steel(0, "train sft.yaml --dir hub --workers 1");
         steel(0, "train sft.yaml --dir local --workers 1 --set model.init=model");
         TrainedRun local = new TrainedRun(folder.resolve("local"));
@@ -146,8 +146,7 @@ class HubSystemTest {
         Path log = folder.resolve("up.log");
         Process node = launch("up --workers 1 --dir cluster --port 0 --no-save", log);
         try {
-            Awaitility.await().atMost(TIMEOUT).until(() -> Files.readString(log)
-                    .contains("Submit with"));
+            Awaitility.await().atMost(TIMEOUT).until(() -> Files.readString(log).contains("Submit with"));
             String url = Files.readString(log).replaceFirst("(?s).*Cluster (http\\S+).*", "$1");
             Path token = folder.resolve("cluster/node/token");
             Callable<String> job = () -> CliRun.of("job", "pipeline-0001", "--cluster", url, "--token-file", token)
@@ -161,7 +160,9 @@ class HubSystemTest {
                     .pollInterval(Duration.ofSeconds(1))
                     .until(job, output -> output.matches("(?s).*(succeeded|failed).*"));
             assertThat(job.call()).contains("succeeded");
-            assertThat(server.downloads()).filteredOn(LocalHub.Seen::cdn).hasSize(1);
+            assertThat(server.downloads())
+                    .filteredOn(LocalHub.RecordedRequest::cdn)
+                    .hasSize(1);
         } finally {
             SteelProcess.kill(node);
         }

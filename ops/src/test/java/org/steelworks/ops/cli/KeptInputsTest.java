@@ -97,7 +97,8 @@ class KeptInputsTest {
 
         changeInPlace(base);
 
-        assertThat(Files.isSameFile(initialWeights(first), initialWeights(second))).isTrue();
+        assertThat(Files.isSameFile(initialWeights(first), initialWeights(second)))
+                .isTrue();
         assertThat(initialWeights(first)).hasSameBinaryContentAs(ORIGINAL);
         assertThat(initialWeights(createRun(base, "third"))).hasSameBinaryContentAs(base.resolve(WEIGHTS));
         assertThat(exportedBase(first, "after"))
@@ -108,7 +109,8 @@ class KeptInputsTest {
     void anUploadedBaseIsLinkedAndOutlivesItsUpload() throws IOException {
         Path upload = TinyModel.write(UploadStore.folderOf(folder, "token").resolve("0".repeat(32)));
         Path run = createRun(upload, "run");
-        assertThat(Files.isSameFile(initialWeights(run), upload.resolve(WEIGHTS))).isTrue();
+        assertThat(Files.isSameFile(initialWeights(run), upload.resolve(WEIGHTS)))
+                .isTrue();
 
         Disk.delete(upload);
 

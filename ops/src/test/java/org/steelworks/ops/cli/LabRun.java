@@ -97,7 +97,9 @@ final class LabRun implements AutoCloseable {
             DrillRun.write(lab.folder(machine).resolve("drill"), WIDTH);
         }
         Path first = DrillRun.write(lab.folder(1).resolve("drill"), WIDTH);
-        return controlNodeCount == 1 ? first : DrillRun.write(lab.lab().localFolder().resolve("drill"), WIDTH);
+        return controlNodeCount == 1
+                ? first
+                : DrillRun.write(lab.lab().localFolder().resolve("drill"), WIDTH);
     }
 
     /**

@@ -116,7 +116,8 @@ class LostClusterSystemTest {
         Site(String name) throws IOException {
             List<String> launcher = new ArrayList<>(List.of("env"));
             server.environment().forEach((key, value) -> launcher.add(key + "=" + value));
-            launcher.addAll(SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command());
+            launcher.addAll(
+                    SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command());
             httpPort = FreePort.find();
             lab = new LabCluster(dir.resolve(name), launcher, 1);
         }
@@ -145,7 +146,8 @@ class LostClusterSystemTest {
                     .pollInterval(Duration.ofSeconds(2))
                     .until(() -> {
                         JsonNode workers = Steel.JSON
-                                .readTree(CliRun.of(withClusterOptions("status", "--json")).out())
+                                .readTree(CliRun.of(withClusterOptions("status", "--json"))
+                                        .out())
                                 .path("workers");
                         return Collections.frequency(workers.findValuesAsText("state"), "idle") == machines;
                     });
@@ -219,7 +221,8 @@ class LostClusterSystemTest {
         public static void main(String[] arguments) throws IOException {
             ServerSocketChannel listener =
                     ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", Integer.parseInt(arguments[0])));
-            try (Relay relay = Relay.start(listener, () -> SocketChannel.open(UnixDomainSocketAddress.of(arguments[1])))) {
+            try (Relay relay =
+                    Relay.start(listener, () -> SocketChannel.open(UnixDomainSocketAddress.of(arguments[1])))) {
                 ProcessHandle.current().parent().orElseThrow().onExit().join();
             }
         }

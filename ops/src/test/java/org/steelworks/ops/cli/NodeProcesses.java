@@ -155,10 +155,12 @@ final class NodeProcesses implements AutoCloseable {
                 .pollInterval(Duration.ofMillis(200))
                 .until(() -> json("job", id, "--json"), job -> {
                     String currentState = job.path("state").asText();
-                    if (!currentState.equals(state) && List.of("failed", "succeeded").contains(currentState)) {
+                    if (!currentState.equals(state)
+                            && List.of("failed", "succeeded").contains(currentState)) {
                         throw new IllegalStateException(job.toString());
                     }
-                    return currentState.equals(state) && job.path("reason").asText().matches(reason);
+                    return currentState.equals(state)
+                            && job.path("reason").asText().matches(reason);
                 });
     }
 

@@ -85,7 +85,8 @@ public class OnePromptTest {
 
     @ParameterizedTest
     @MethodSource("recipes")
-    void shouldUseTheTrainingPromptForInference(String kind, String modelTemplate, String data, String resolved, String prompt) throws IOException {
+    void shouldUseTheTrainingPromptForInference(
+            String kind, String modelTemplate, String data, String resolved, String prompt) throws IOException {
         if (modelTemplate != null) {
             Files.writeString(model.resolve("chat_template.jinja"), modelTemplate);
         }

@@ -60,8 +60,8 @@ class OwnTextSystemTest {
         Files.move(project.resolve("tokenizer"), project.resolve("gone"));
         Path moved = Files.move(project.resolve("run"), folder.resolve("elsewhere"));
         run = moved.toString();
-        String model =
-                steel("export", run, "--out", project.resolve("model").toString()).strip();
+        String model = steel("export", run, "--out", project.resolve("model").toString())
+                .strip();
 
         assertThat(Path.of(model)).isDirectoryContaining(file -> file.endsWith("tokenizer.json"));
         String generated = steel("generate", "--model", model, "--prompt", "春天", "--max-new-tokens", "4", "--greedy");

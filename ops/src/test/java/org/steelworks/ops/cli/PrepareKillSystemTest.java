@@ -72,8 +72,8 @@ class PrepareKillSystemTest {
         }
     }
 
-    private CleaningFolder folder(String out) {
-        return new CleaningFolder(folder.resolve(out));
+    private PreprocessingFolder folder(String out) {
+        return new PreprocessingFolder(folder.resolve(out));
     }
 
     /** Waits for the given number of units plus a random delay. Returns whether the process is still running. */

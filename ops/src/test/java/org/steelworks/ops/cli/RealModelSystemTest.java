@@ -161,8 +161,8 @@ class RealModelSystemTest {
     private void assertAnswer(Object modelArgument, JsonNode answer) throws Exception {
         String question = answer.path("question").asText();
         String limit = "--max-new-tokens=" + expected.path("max_new_tokens");
-        JsonNode generated = JSON.readTree(
-                steel("generate", "--model", modelArgument, "--chat", "--greedy", "--json", limit, "--prompt", question));
+        JsonNode generated = JSON.readTree(steel(
+                "generate", "--model", modelArgument, "--chat", "--greedy", "--json", limit, "--prompt", question));
         for (String field : List.of("prompt_ids", "ids", "text")) {
             assertThat(generated.path(field))
                     .as("%s of commit %s", field, expected.path("commit"))

@@ -23,7 +23,8 @@ class ReasoningCommandsTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "false, true", "true, true"})
-    void shouldMatchAnswersWithoutTheReasoningOfEitherSide(boolean templateOpensTag, boolean specialTags) throws IOException {
+    void shouldMatchAnswersWithoutTheReasoningOfEitherSide(boolean templateOpensTag, boolean specialTags)
+            throws IOException {
         Path model = TinyReasoner.write(folder.resolve("model"), templateOpensTag, specialTags);
         Path data = Files.writeString(
                 folder.resolve("rows.csv"),

@@ -63,7 +63,8 @@ class ReleasedCallsSystemTest {
                 .isCloseTo(Double.parseDouble(released[3]), within(CROSS_CPU_TOLERANCE));
         // another CPU model starts a new chapter
         if (StepLedgerReader.chapter(new DirectoryStore(RUN), "").number() == 1) {
-            assertThat(ReleasedFolders.actualDigests(RUN)).isEqualTo(new ReleasedFolders.End(released[1], released[2]));
+            assertThat(ReleasedFolders.actualDigests(RUN))
+                    .isEqualTo(new ReleasedFolders.RunDigests(released[1], released[2]));
         }
     }
 

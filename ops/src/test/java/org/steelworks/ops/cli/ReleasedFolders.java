@@ -28,7 +28,7 @@ final class ReleasedFolders implements AutoCloseable {
      * @param state the digest of the last checkpoint's state
      * @param ledger the digest of the ledger file
      */
-    record End(String state, String ledger) {}
+    record RunDigests(String state, String ledger) {}
 
     private final Path root;
 
@@ -57,15 +57,15 @@ final class ReleasedFolders implements AutoCloseable {
      *
      * @param run the run's folder, relative to the root
      */
-    static End expectedDigests(String run) throws IOException {
+    static RunDigests expectedDigests(String run) throws IOException {
         String[] fields = columns("ends.txt", run);
-        return new End(fields[1], fields[2]);
+        return new RunDigests(fields[1], fields[2]);
     }
 
     /** Computes the digests of a run folder. */
-    static End actualDigests(Path run) throws IOException, NoSuchAlgorithmException {
+    static RunDigests actualDigests(Path run) throws IOException, NoSuchAlgorithmException {
         byte[] ledger = Files.readAllBytes(run.resolve("ledger.jsonl"));
-        return new End(
+        return new RunDigests(
                 CheckpointHash.ofState(CheckpointLocation.find(run).checkpoint()),
                 HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(ledger)));
     }

@@ -131,7 +131,8 @@ class ReleasedLoraSystemTest {
                 .isCloseTo(Double.parseDouble(released[3]), within(CROSS_CPU_TOLERANCE));
         Chapter after = chapter(run);
         if (after.number() == before.number()) {
-            assertThat(ReleasedFolders.actualDigests(run)).isEqualTo(new ReleasedFolders.End(released[1], released[2]));
+            assertThat(ReleasedFolders.actualDigests(run))
+                    .isEqualTo(new ReleasedFolders.RunDigests(released[1], released[2]));
         } else {
             assertThat(after.differs()).contains("cpu.").doesNotContain("kernels was", "arithmetic was");
         }

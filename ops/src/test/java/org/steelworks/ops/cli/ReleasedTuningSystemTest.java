@@ -171,7 +171,8 @@ class ReleasedTuningSystemTest {
         assertThat(exported.exitCode()).as(exported.err()).isZero();
 
         for (Path model : List.of(ROOT.resolve("run"), export)) {
-            assertThat(OnePromptTest.inferencePrompt(model)).isEqualTo(OnePromptTest.chatMl("You are a helpful assistant."));
+            assertThat(OnePromptTest.inferencePrompt(model))
+                    .isEqualTo(OnePromptTest.chatMl("You are a helpful assistant."));
         }
         JsonNode generation =
                 JSON.readTree(export.resolve("generation_config.json").toFile());
@@ -188,7 +189,7 @@ class ReleasedTuningSystemTest {
         Chapter chapter = chapter(run);
         if (chapter.number() == 1) {
             assertThat(ReleasedFolders.actualDigests(ROOT.resolve(run)))
-                    .isEqualTo(new ReleasedFolders.End(released[1], released[2]));
+                    .isEqualTo(new ReleasedFolders.RunDigests(released[1], released[2]));
         } else {
             assertThat(chapter.step()).isEqualTo(resumeStep);
             assertThat(chapter.differs()).doesNotContain("kernels was");

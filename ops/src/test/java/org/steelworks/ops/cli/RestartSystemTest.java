@@ -64,7 +64,9 @@ class RestartSystemTest {
                 // signal every process, as a service manager does
                 cluster.descendants().forEach(ProcessHandle::destroy);
                 cluster.destroy();
-                assertThat(cluster.waitFor(60, TimeUnit.SECONDS)).as(clusterLog()).isTrue();
+                assertThat(cluster.waitFor(60, TimeUnit.SECONDS))
+                        .as(clusterLog())
+                        .isTrue();
                 assertThat(cluster.exitValue()).as(clusterLog()).isIn(0, SIGTERM_EXIT_CODE);
                 assertAllStepsSaved();
                 cluster = startCluster();
@@ -118,7 +120,9 @@ class RestartSystemTest {
 
     private String state(String job) throws IOException {
         CliRun result = steel("job", job, "--json");
-        return result.exitCode() == 0 ? JSON.readTree(result.out()).path("state").asText() : "";
+        return result.exitCode() == 0
+                ? JSON.readTree(result.out()).path("state").asText()
+                : "";
     }
 
     private CliRun steel(Object... arguments) {

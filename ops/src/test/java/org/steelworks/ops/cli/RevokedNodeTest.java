@@ -90,7 +90,8 @@ class RevokedNodeTest {
 
     @Test
     void shouldRefuseFalseClaimsAndRevokedCertificates() throws Exception {
-        JoinBundle controlBundle = JoinBundle.read(Path.of(cert("init", "--host", "127.0.0.1", "--port", FreePort.find())));
+        JoinBundle controlBundle =
+                JoinBundle.read(Path.of(cert("init", "--host", "127.0.0.1", "--port", FreePort.find())));
         NodeSettings settings = settings(controlBundle, "");
         Node control = start(settings).join();
         PeerCertificates peers = PeerCertificates.of(control.system());

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Features work together: after any {@link DrawnHistory}, {@code ledger verify}, {@code export} and an unchanged fork agree.
+ * Features work together: after any {@link RandomRunHistory}, {@code ledger verify}, {@code export} and an unchanged fork agree.
  * {@code steel.histories} is the number of histories, and {@code steel.histories.first} the first seed.
  */
 class RunHistorySystemTest {
@@ -22,7 +22,7 @@ class RunHistorySystemTest {
     @MethodSource("seeds")
     @Timeout(900)
     void verificationExportAndAnUnchangedForkAgree(long seed, @TempDir Path folder) {
-        DrawnHistory history = new DrawnHistory(seed, folder);
+        RandomRunHistory history = new RandomRunHistory(seed, folder);
         try {
             history.play();
         } catch (AssertionError | IOException | RuntimeException e) {

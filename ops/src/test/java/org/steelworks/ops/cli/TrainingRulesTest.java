@@ -46,20 +46,24 @@ class TrainingRulesTest {
         "wsd, 280, 310, Give --steps +20.",
         "cosine, 300, 301, model.init: W",
     })
-    void shouldRejectStepsWithZeroLearningRate(String schedule, long completedSteps, long steps, String expectedMessage) {
-        assertThat(IdleStepsRule.reason(train(schedule, steps), completedSteps, RUN)).contains(expectedMessage);
+    void shouldRejectStepsWithZeroLearningRate(
+            String schedule, long completedSteps, long steps, String expectedMessage) {
+        assertThat(IdleStepsRule.reason(train(schedule, steps), completedSteps, RUN))
+                .contains(expectedMessage);
     }
 
     @ParameterizedTest
     @CsvSource({"constant, 300, 400", "cosine, 280, 300", "linear, 10, 300"})
     void shouldAllowStepsWithAPositiveLearningRate(String schedule, long completedSteps, long steps) {
-        assertThat(IdleStepsRule.reason(train(schedule, steps), completedSteps, RUN)).isNull();
+        assertThat(IdleStepsRule.reason(train(schedule, steps), completedSteps, RUN))
+                .isNull();
     }
 
     @Test
     void shouldSayWhichStepsAreComputedAgain() {
         assertThat(new RepeatedSteps(50, 73).sentence())
-                .hasValueSatisfying(message -> assertThat(message).contains("step 50").contains("steps 51 to 73 are"));
+                .hasValueSatisfying(
+                        message -> assertThat(message).contains("step 50").contains("steps 51 to 73 are"));
         assertThat(new RepeatedSteps(50, 51).sentence())
                 .hasValueSatisfying(message -> assertThat(message).contains("step 51 is computed again"));
         assertThat(new RepeatedSteps(0, 7).sentence())

@@ -146,7 +146,8 @@ class TuningSystemTest {
                 "dpo  | 20 | 1200 | 'data: {train: [{path: dpo.jsonl}]}'",
                 "grpo | 8  | 250  | 'data: {train: [{path: grpo.jsonl}]}; grpo: {completions: 3, prompt_tokens: 120, new_tokens: 12}'"
             })
-    void shouldStayBitExactWhicheverProcessIsKilled(String kind, int shortSteps, int longSteps, String extraYaml) throws Exception {
+    void shouldStayBitExactWhicheverProcessIsKilled(String kind, int shortSteps, int longSteps, String extraYaml)
+            throws Exception {
         int steps = KILLS > 0 ? longSteps : shortSteps;
         Path recipe = recipe(kind, steps, extraYaml.replace("; ", "\n"));
         finish(recipe, "calm", 1);

@@ -49,7 +49,8 @@ class UpgradeSystemTest {
 
     @Test
     void shouldStayBitExactAcrossARollingUpgrade() throws Exception {
-        List<String> currentCommand = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command();
+        List<String> currentCommand =
+                SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command();
         List<String> oldCommand = FROM.isEmpty() ? currentCommand : buildRevision(FROM);
         release(dir.resolve("steelworks-new"), currentCommand);
         List<String> otherCluster = new ArrayList<>(LabRun.SMALL_JVM_FLAGS);
@@ -78,7 +79,8 @@ class UpgradeSystemTest {
             String requireTwoWorkers = "cluster.workers.min=2";
             run.until(
                     "it takes the job",
-                    () -> steel(lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", requireTwoWorkers));
+                    () -> steel(
+                            lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", requireTwoWorkers));
             run.awaitSteadyTraining(2);
 
             CliRun lost = CliRun.of(

@@ -37,7 +37,8 @@ class ValidationSystemTest {
         }
         // The training pass and the one without gradients add the same numbers in fp32 in different kernels.
         assertThat(validationLosses(run).get((long) STEPS)).isCloseTo(sum / STEPS, within(1e-6));
-        assertThat(validationLosses(run).get(0L)).isEqualTo(validationLosses(run).get((long) STEPS));
+        assertThat(validationLosses(run).get(0L))
+                .isEqualTo(validationLosses(run).get((long) STEPS));
     }
 
     @Test

@@ -103,11 +103,11 @@ final class WatchedRun {
     void awaitSteadyTraining(int workers) {
         long from = step();
         until(workers + " workers train", () -> {
-            List<StepClock.Seen> steps = clock.steps();
+            List<StepClock.ObservedStep> steps = clock.steps();
             if (step() < from + STEADY_STEPS) {
                 return false;
             }
-            StepClock.Seen first = steps.get(steps.size() - STEADY_STEPS);
+            StepClock.ObservedStep first = steps.get(steps.size() - STEADY_STEPS);
             return first.workers() == workers && first.generation() == clock.generation();
         });
     }
@@ -117,11 +117,13 @@ final class WatchedRun {
      * training while no steps are being recorded.
      */
     double noteLongestStep() {
-        List<StepClock.Seen> since = clock.steps().stream()
+        List<StepClock.ObservedStep> since = clock.steps().stream()
                 .filter(step -> step.atSeconds() > faultAt)
                 .toList();
-        double longest =
-                since.stream().mapToDouble(StepClock.Seen::seconds).max().orElse(Double.NaN);
+        double longest = since.stream()
+                .mapToDouble(StepClock.ObservedStep::seconds)
+                .max()
+                .orElse(Double.NaN);
         note("%d steps in %.1f s, the longest %.2f s", since.size(), now() - faultAt, longest);
         return longest;
     }
@@ -135,7 +137,7 @@ final class WatchedRun {
     String report(double from) {
         double longest = 0;
         double before = from;
-        for (StepClock.Seen step : clock.steps()) {
+        for (StepClock.ObservedStep step : clock.steps()) {
             if (step.atSeconds() > from) {
                 longest = Math.max(longest, step.atSeconds() - before);
                 before = step.atSeconds();

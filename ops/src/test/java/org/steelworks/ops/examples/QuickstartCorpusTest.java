@@ -33,7 +33,7 @@ class QuickstartCorpusTest {
     @TempDir
     Path folder;
 
-    private QuickstartCorpus.Written corpus;
+    private QuickstartCorpus.Output corpus;
 
     @BeforeEach
     void write() {
@@ -125,7 +125,8 @@ class QuickstartCorpusTest {
                     Matcher matcher = EXERCISE.matcher(line.replace("\\n", "\n"));
                     if (matcher.find()) {
                         exercises++;
-                        List<String> options = List.of(matcher.group(1), matcher.group(2), matcher.group(3), matcher.group(4));
+                        List<String> options =
+                                List.of(matcher.group(1), matcher.group(2), matcher.group(3), matcher.group(4));
                         assertThat(benchmarkItems).doesNotContain(identity(options, matcher.group(5)));
                     }
                 }

@@ -102,7 +102,8 @@ class SplitSystemTest {
             int node = machine;
             await(when + ", m" + node + " sees all").atMost(DEADLINE).until(() -> {
                 List<String> membershipLines = membershipLines(node);
-                return !membershipLines.isEmpty() && membershipLines.get(membershipLines.size() - 1).equals(ALL);
+                return !membershipLines.isEmpty()
+                        && membershipLines.get(membershipLines.size() - 1).equals(ALL);
             });
         }
     }
@@ -136,7 +137,9 @@ class SplitSystemTest {
             }
             for (int machine = 1; machine <= MACHINES; machine++) {
                 int node = machine;
-                await("m" + node + ", alone, has no majority").atMost(DEADLINE).until(() -> dropouts(node) > before[node]);
+                await("m" + node + ", alone, has no majority")
+                        .atMost(DEADLINE)
+                        .until(() -> dropouts(node) > before[node]);
             }
             for (int machine = 1; machine <= MACHINES; machine++) {
                 lab.heal(machine);

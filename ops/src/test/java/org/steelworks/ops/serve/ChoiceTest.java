@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.steelworks.eval.inference.TokenText;
+import org.steelworks.eval.inference.Detokenizer;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.text.tokens.Tokenizer;
@@ -40,13 +40,13 @@ class ChoiceTest {
     }
 
     /** Records the emitted deltas. */
-    private static final class Pieces implements Choice.Reader {
+    private static final class Pieces implements Choice.Listener {
         private final List<String> texts = new ArrayList<>();
-        private final List<WrittenToken> tokens = new ArrayList<>();
+        private final List<OutputToken> tokens = new ArrayList<>();
         private String reason;
 
         @Override
-        public void onText(int choice, String text, List<WrittenToken> newTokens) {
+        public void onText(int choice, String text, List<OutputToken> newTokens) {
             texts.add(text);
             tokens.addAll(newTokens);
         }
@@ -101,7 +101,7 @@ class ChoiceTest {
             Choice choice = new Choice(
                     0,
                     tokenizer,
-                    number % 2 == 0 ? TokenText.continuing(tokenizer) : new TokenText(tokenizer, true),
+                    number % 2 == 0 ? Detokenizer.continuing(tokenizer) : new Detokenizer(tokenizer, true),
                     Set.of(4095),
                     Set.of(),
                     stops,
@@ -113,14 +113,16 @@ class ChoiceTest {
                 continues = choice.onToken(
                         new Completion.Token(ids[i], Optional.of(new TopLogProbs(-1, new int[0], new double[0]))));
             }
-            choice.onEnd(continues ? Completion.End.LENGTH : Completion.End.LISTENER);
+            choice.onEnd(continues ? Completion.FinishReason.LENGTH : Completion.FinishReason.LISTENER);
 
             String expected = stops.isEmpty() ? whole : whole.substring(0, whole.indexOf(stops.get(0)));
             String emitted = String.join("", pieces.texts);
             assertThat(emitted).isEqualTo(expected);
             assertThat(pieces.reason).isEqualTo(stops.isEmpty() ? "length" : "stop");
             // Streaming must not add replacement characters that the full decoding lacks.
-            assertThat(pieces.texts.stream().mapToLong(ChoiceTest::countReplacements).sum())
+            assertThat(pieces.texts.stream()
+                            .mapToLong(ChoiceTest::countReplacements)
+                            .sum())
                     .isEqualTo(countReplacements(expected));
             assertThat(pieces.tokens).hasSizeLessThanOrEqualTo(choice.tokens());
             if (stops.isEmpty()) {

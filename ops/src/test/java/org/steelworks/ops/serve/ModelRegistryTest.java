@@ -19,14 +19,14 @@ class ModelRegistryTest {
     @Test
     void adaptersOfOneBaseNeedItsMemoryOnce() throws IOException {
         Path base = TinyModel.write(folder.resolve("base"));
-        List<ModelRegistry.Place> locations = List.of(
-                new ModelRegistry.Place("base", base, null, null),
-                new ModelRegistry.Place("a", TinyLora.writeAdapter(folder.resolve("a"), base, 1), null, null),
-                new ModelRegistry.Place("b", TinyLora.writeRun(folder.resolve("b"), base, 2), null, null));
+        List<ModelRegistry.ModelLocation> locations = List.of(
+                new ModelRegistry.ModelLocation("base", base, null, null),
+                new ModelRegistry.ModelLocation("a", TinyLora.writeAdapter(folder.resolve("a"), base, 1), null, null),
+                new ModelRegistry.ModelLocation("b", TinyLora.writeRun(folder.resolve("b"), base, 2), null, null));
         long memory = 0;
         try (ModelRegistry roomy =
                 new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), 1L << 30, 1, 1))) {
-            for (ModelRegistry.Place location : locations) {
+            for (ModelRegistry.ModelLocation location : locations) {
                 ModelSize size = roomy.lease(location.name())
                         .toCompletableFuture()
                         .join()
@@ -43,7 +43,8 @@ class ModelRegistryTest {
             locations.forEach(location ->
                     tight.lease(location.name()).toCompletableFuture().join().close());
 
-            assertThat(locations).allMatch(location -> tight.loaded(location.name()).isPresent());
+            assertThat(locations)
+                    .allMatch(location -> tight.loaded(location.name()).isPresent());
         }
     }
 }

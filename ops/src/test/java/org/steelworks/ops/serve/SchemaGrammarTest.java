@@ -237,7 +237,8 @@ class SchemaGrammarTest {
                 "{'format':'time','pattern':'^\\\\d\\\\d:\\\\d\\\\d$'} | '12:30' | '12:30:00Z'",
                 "{'format':'starts_with','pattern':'^a.*'} | 'ab' | 'ba'",
             })
-    void shouldAcceptValidValuesAndRejectSimilarInvalidOnes(String schema, String valid, String invalid) throws IOException {
+    void shouldAcceptValidValuesAndRejectSimilarInvalidOnes(String schema, String valid, String invalid)
+            throws IOException {
         Automaton automaton = automaton(schema);
 
         assertThat(automaton.matches(valid.replace('\'', '"'))).isTrue();

@@ -66,7 +66,7 @@ public final class ScriptedModel {
     }
 
     private static void writeWeights(Path file, int size) throws IOException {
-        List<SafetensorsHeader.Declared> tensors = new ArrayList<>(List.of(
+        List<SafetensorsHeader.TensorSpec> tensors = new ArrayList<>(List.of(
                 tensor("model.embed_tokens", Shape.of(size, WIDTH)),
                 tensor("lm_head", Shape.of(size, WIDTH)),
                 tensor("model.norm", Shape.of(WIDTH)),
@@ -93,7 +93,7 @@ public final class ScriptedModel {
         }
     }
 
-    private static SafetensorsHeader.Declared tensor(String name, Shape shape) {
-        return new SafetensorsHeader.Declared(name + ".weight", ElementType.F32, shape);
+    private static SafetensorsHeader.TensorSpec tensor(String name, Shape shape) {
+        return new SafetensorsHeader.TensorSpec(name + ".weight", ElementType.F32, shape);
     }
 }

@@ -239,7 +239,8 @@ class ServingTest {
                 "/v1/nothing | {} | 404 | null | there is no endpoint at",
                 "/v1/models | {} | 405 | null | wants GET"
             })
-    void shouldNameTheInvalidField(String path, String body, int status, String param, String message) throws Exception {
+    void shouldNameTheInvalidField(String path, String body, int status, String param, String message)
+            throws Exception {
         HttpResponse<String> response = post(path, body);
         assertThat(response.statusCode()).isEqualTo(status);
         JsonNode error = JSON.readTree(response.body()).path("error");

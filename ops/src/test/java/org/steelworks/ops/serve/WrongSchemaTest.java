@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 import org.steelworks.text.grammar.Automaton;
 import org.steelworks.text.grammar.RefusedSchema;
 import org.steelworks.text.grammar.SchemaCompiler;
@@ -35,13 +35,13 @@ class WrongSchemaTest implements Fuzzed {
 
     @Test
     void shouldCompileOrRefuseAnySchema(Random random) throws Exception {
-        for (WrongInputs reader : readers(null)) {
+        for (MalformedInputs reader : readers(null)) {
             reader.run(200, random);
         }
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) {
+    public List<MalformedInputs> readers(Path folder) {
         List<byte[]> schemas = SchemaGrammarTest.schemas()
                 .map(schema -> schema.replace('\'', '"').getBytes(UTF_8))
                 .toList();
@@ -50,8 +50,8 @@ class WrongSchemaTest implements Fuzzed {
                 .map(pattern -> pattern.getBytes(UTF_8))
                 .toList();
         return List.of(
-                new WrongInputs(schemas, RefusedSchema.class, MAX_MEMORY, WrongSchemaTest::read),
-                new WrongInputs(
+                new MalformedInputs(schemas, RefusedSchema.class, MAX_MEMORY, WrongSchemaTest::read),
+                new MalformedInputs(
                         patterns,
                         RefusedSchema.class,
                         MAX_MEMORY,

@@ -44,7 +44,8 @@ public final class CanonicalJson {
         try {
             value = MAPPER.readTree(text);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException(source + JsonPlace.of(e) + ": not JSON: " + e.getOriginalMessage(), e);
+            throw new IllegalArgumentException(
+                    source + JsonErrorPosition.of(e) + ": not JSON: " + e.getOriginalMessage(), e);
         }
         if (value == null || value.isMissingNode()) {
             throw new IllegalArgumentException(source + ": empty, one JSON value was expected");

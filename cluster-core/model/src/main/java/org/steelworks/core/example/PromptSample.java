@@ -49,8 +49,8 @@ public final class PromptSample {
     /** Returns the dataset row as JSON. */
     public static String row(int[] sample) {
         int lengthIndex = 1 + sample[0];
-        ByteBuffer packed =
-                ByteBuffer.allocate((sample.length - lengthIndex - 1) * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer packed = ByteBuffer.allocate((sample.length - lengthIndex - 1) * Integer.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN);
         packed.asIntBuffer().put(sample, lengthIndex + 1, sample.length - lengthIndex - 1);
         return new String(packed.array(), 0, sample[lengthIndex], StandardCharsets.UTF_8);
     }

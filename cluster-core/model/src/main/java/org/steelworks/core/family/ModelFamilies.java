@@ -42,7 +42,8 @@ public final class ModelFamilies {
         String supported = "the supported types are "
                 + ALL.stream().map(ModelFamily::modelType).collect(Collectors.joining(", "));
         keys.require("model_type", supported + "; a Steel-LLM variant may give FFN_type instead");
-        ModelFamily family = withType(keys.text("model_type", "")).orElseThrow(() -> keys.invalid("model_type", supported));
+        ModelFamily family =
+                withType(keys.text("model_type", "")).orElseThrow(() -> keys.invalid("model_type", supported));
         // Early Llama files spell the class LLaMAForCausalLM.
         if (!architecture.isEmpty() && !architecture.equalsIgnoreCase(family.architecture())) {
             throw keys.invalid(

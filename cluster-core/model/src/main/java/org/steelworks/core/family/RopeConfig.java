@@ -45,7 +45,8 @@ final class RopeConfig {
         for (ConfigKeys object : objects) {
             RopeSpec layerRope = readObject(object, theta, maxPositions);
             if (layerRope.theta() != first.theta()) {
-                throw object.invalid(THETA, layerRope.theta(), "other layers have " + first.theta() + ", and all must agree");
+                throw object.invalid(
+                        THETA, layerRope.theta(), "other layers have " + first.theta() + ", and all must agree");
             }
             if (!layerRope.equals(first)) {
                 throw object.invalid(

@@ -83,7 +83,8 @@ public final class AppendRule {
                 + " blocks not trained yet";
     }
 
-    private static Refuse checkPosition(DataLedger ledger, int set, List<ShardEntry> entries, long from, long firstSample) {
+    private static Refuse checkPosition(
+            DataLedger ledger, int set, List<ShardEntry> entries, long from, long firstSample) {
         List<Segment> segments = ledger.sets().get(set).segments();
         if (segments.isEmpty()) {
             if (firstSample != 0) {
@@ -110,8 +111,8 @@ public final class AppendRule {
         for (SetLedger set : ledger.sets()) {
             for (Segment segment : set.segments()) {
                 segment.shards()
-                        .forEach(
-                                shard -> ownerByHash.put(shard.sha256(), "segment " + segment.key() + " of the data ledger"));
+                        .forEach(shard ->
+                                ownerByHash.put(shard.sha256(), "segment " + segment.key() + " of the data ledger"));
             }
         }
         List<String> repeated = new ArrayList<>();

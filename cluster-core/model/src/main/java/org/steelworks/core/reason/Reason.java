@@ -39,7 +39,9 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
     public static Reason all(List<Reason> reasons) {
         List<Reason> nonEmpty =
                 reasons.stream().filter(reason -> !reason.isEmpty()).toList();
-        return nonEmpty.isEmpty() ? NONE : nonEmpty.size() == 1 ? nonEmpty.get(0) : ReasonCode.LIST.of(nonEmpty.toArray());
+        return nonEmpty.isEmpty()
+                ? NONE
+                : nonEmpty.size() == 1 ? nonEmpty.get(0) : ReasonCode.LIST.of(nonEmpty.toArray());
     }
 
     /** Combines this reason and another into a list. */
@@ -85,8 +87,9 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
 
     /** The sentence and its details in the language of {@code templates}. An unknown code is shown with its arguments. */
     public String render(Function<ReasonCode, String> templates, String separator) {
-        List<String> values =
-                arguments.stream().map(argument -> argument.render(templates, separator)).toList();
+        List<String> values = arguments.stream()
+                .map(argument -> argument.render(templates, separator))
+                .toList();
         ReasonCode kind = ReasonCode.find(code).orElse(null);
         StringBuilder text = new StringBuilder();
         if (kind == null) {

@@ -3,8 +3,8 @@ package org.steelworks.core.recipe;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
-import static org.steelworks.core.recipe.RecipeKeys.SFT_OR_DPO;
 import static org.steelworks.core.recipe.RecipeKeys.SFT;
+import static org.steelworks.core.recipe.RecipeKeys.SFT_OR_DPO;
 import static org.steelworks.core.recipe.RecipeKeys.TUNING;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 

@@ -79,7 +79,8 @@ public record FixedRecipeKeys(Map<String, String> values) {
             String requested = values.getOrDefault(key, "not given");
             String recorded = run.values.getOrDefault(key, "not given");
             if (!requested.equals(recorded) && !maybeSameModel(key, requested, recorded)) {
-                differences.add(key + " is " + requested + ", the run has " + recorded + hint(key, requested, recorded));
+                differences.add(
+                        key + " is " + requested + ", the run has " + recorded + hint(key, requested, recorded));
             }
         }
         return differences;

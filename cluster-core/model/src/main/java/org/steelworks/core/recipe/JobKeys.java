@@ -2,20 +2,20 @@ package org.steelworks.core.recipe;
 
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
-import static org.steelworks.core.recipe.RecipeKeys.PREPARE;
+import static org.steelworks.core.recipe.RecipeKeys.CONFIGURES_WORKERS;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT_OR_ZERO;
+import static org.steelworks.core.recipe.RecipeKeys.EVAL;
 import static org.steelworks.core.recipe.RecipeKeys.MODEL;
 import static org.steelworks.core.recipe.RecipeKeys.PATH;
 import static org.steelworks.core.recipe.RecipeKeys.PATH_OR_NULL;
-import static org.steelworks.core.recipe.RecipeKeys.EVAL;
-import static org.steelworks.core.recipe.RecipeKeys.CONFIGURES_WORKERS;
+import static org.steelworks.core.recipe.RecipeKeys.PREPARE;
 import static org.steelworks.core.recipe.RecipeKeys.STEPS;
 import static org.steelworks.core.recipe.RecipeKeys.STEPS_OR_ZERO;
 import static org.steelworks.core.recipe.RecipeKeys.TOKENIZER;
 import static org.steelworks.core.recipe.RecipeKeys.TRAINING;
-import static org.steelworks.core.recipe.RecipeKeys.VERIFY;
 import static org.steelworks.core.recipe.RecipeKeys.USES_WORKERS;
+import static org.steelworks.core.recipe.RecipeKeys.VERIFY;
 import static org.steelworks.core.recipe.RecipeKeys.choice;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 

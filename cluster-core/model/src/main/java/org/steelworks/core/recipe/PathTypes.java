@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.ListTypes.Texts;
-import org.steelworks.core.recipe.YamlValue.Place;
+import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.PrepareSpec;
@@ -37,7 +37,7 @@ final class PathTypes {
             return words.contains(text) ? text : resolve(text, value.place(), folder);
         }
 
-        static String resolve(String text, Place place, Path folder) throws WrongValue {
+        static String resolve(String text, Location place, Path folder) throws WrongValue {
             if (text.isBlank() || text.indexOf('\0') >= 0) {
                 throw new WrongValue(place, "is not a path");
             }

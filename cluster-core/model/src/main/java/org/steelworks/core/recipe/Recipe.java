@@ -96,7 +96,9 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
             }
             String[] parts = setting.key().split("\\.");
             int shared = 0;
-            while (shared < openSections.length && shared < parts.length - 1 && openSections[shared].equals(parts[shared])) {
+            while (shared < openSections.length
+                    && shared < parts.length - 1
+                    && openSections[shared].equals(parts[shared])) {
                 shared++;
             }
             for (int depth = shared; depth < parts.length - 1; depth++) {

@@ -14,7 +14,7 @@ import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.recipe.RecipeProblem.Code;
-import org.steelworks.core.recipe.YamlValue.Place;
+import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.ClusterSpec;
@@ -44,7 +44,7 @@ public final class RecipeReader {
     private final Function<Path, ModelSpec> modelConfigs;
     private final Function<ModelSource, String> templates;
     private final HubModels hub;
-    private final S3Keys.Descriptions s3;
+    private final S3Keys.MetadataFetcher s3;
     /** The folder of the run whose {@link KeptInputs} are used; null for the recipe's folder. */
     private final Path run;
 
@@ -71,7 +71,7 @@ public final class RecipeReader {
             Function<Path, ModelSpec> modelConfigs,
             Function<ModelSource, String> templates,
             HubModels hub,
-            S3Keys.Descriptions s3,
+            S3Keys.MetadataFetcher s3,
             Path run) {
         this.modelConfigs = modelConfigs;
         this.templates = templates;
@@ -94,7 +94,7 @@ public final class RecipeReader {
     }
 
     /** Returns a copy that can fetch models from S3. Other readers find such models only in the cache. */
-    public RecipeReader withS3(S3Keys.Descriptions models) {
+    public RecipeReader withS3(S3Keys.MetadataFetcher models) {
         return new RecipeReader(modelConfigs, templates, hub, models, run);
     }
 
@@ -152,10 +152,13 @@ public final class RecipeReader {
             YamlValue stage = (YamlValue) element;
             int number = stages.size() + 1;
             try {
-                Recipe recipe = stage(source(stage, name, folder), number, folder, overrides.ofStage(number), previousModel);
+                Recipe recipe =
+                        stage(source(stage, name, folder), number, folder, overrides.ofStage(number), previousModel);
                 requireOwnMirror(recipe, stages);
                 stages.add(recipe);
-                previousModel = recipe.spec().kind().trains() ? recipe.training().model().spec() : previousModel;
+                previousModel = recipe.spec().kind().trains()
+                        ? recipe.training().model().spec()
+                        : previousModel;
             } catch (RecipeException e) {
                 // Later stages start from this stage's model, so they cannot be checked.
                 throw ofStage(number, e);
@@ -353,7 +356,8 @@ public final class RecipeReader {
     public static ObjectiveSpec objective(RunKind kind, List<String> options) {
         String minimalRecipe = "kind: " + kind.key()
                 + "\nmodel: {init: model}\ndata: {train: [{path: rows}]}\ntrain: {global_batch: 1}\n";
-        RecipeValues values = values(parse(minimalRecipe, ""), "", Path.of(""), new Overrides(options, Map.of()), false);
+        RecipeValues values =
+                values(parse(minimalRecipe, ""), "", Path.of(""), new Overrides(options, Map.of()), false);
         return TuningKeys.objective(kind, values);
     }
 
@@ -361,7 +365,7 @@ public final class RecipeReader {
         if (text.length() > MAX_BYTES) {
             throw unreadable(Path.of(name), "it is larger than " + MAX_BYTES + " bytes", "Is it a recipe?");
         }
-        return YamlText.parse(text, line -> new Place(Origin.Kind.FILE, name, line));
+        return YamlText.parse(text, line -> new Location(Origin.Kind.FILE, name, line));
     }
 
     /** @param inheritsModel whether the recipe starts from an earlier stage's model instead of the model that it names */

@@ -81,7 +81,11 @@ public final class RecipeUses {
                 if (stages.get(i) instanceof YamlValue.Scalar path) {
                     Path file = folder.resolve(path.text()).toAbsolutePath().normalize();
                     Function<String, RunKind> parser = text -> add(
-                            RecipeReader.parse(text, path.text()), path.text(), file.getParent(), key + ".", inheritsModel);
+                            RecipeReader.parse(text, path.text()),
+                            path.text(),
+                            file.getParent(),
+                            key + ".",
+                            inheritsModel);
                     trained |= files.read(key, file, parser).trains();
                 } else {
                     trained |= add((YamlValue) stages.get(i), name, folder, key + ".", inheritsModel)

@@ -18,7 +18,7 @@ import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.recipe.RecipeProblem.Code;
 import org.steelworks.core.recipe.ValueType.WrongValue;
-import org.steelworks.core.recipe.YamlValue.Place;
+import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
@@ -32,7 +32,7 @@ final class RecipeValues {
 
     private final List<RecipeProblem> problems = new ArrayList<>();
     private final Map<String, YamlValue> rawValues = new LinkedHashMap<>();
-    private final Map<String, Place> keyLocations = new LinkedHashMap<>();
+    private final Map<String, Location> keyLocations = new LinkedHashMap<>();
     private final Map<String, Object> values = new LinkedHashMap<>();
     private final Set<String> inheritedKeys = new HashSet<>();
     private final Map<String, HubUse> pinned = new HashMap<>();
@@ -65,7 +65,7 @@ final class RecipeValues {
                 String key = name.substring(VARIABLE_PREFIX.length())
                         .toLowerCase(Locale.ROOT)
                         .replace("__", ".");
-                addOverride(key, text, new Place(Origin.Kind.ENVIRONMENT, name, 1));
+                addOverride(key, text, new Location(Origin.Kind.ENVIRONMENT, name, 1));
             }
         });
     }
@@ -73,7 +73,7 @@ final class RecipeValues {
     void addOptions(List<String> options) {
         for (String option : options) {
             int separator = option.indexOf('=');
-            Place location = new Place(Origin.Kind.OPTION, "--set " + option, 1);
+            Location location = new Location(Origin.Kind.OPTION, "--set " + option, 1);
             if (separator < 1) {
                 problem(Code.SYNTAX, location, "", "the option has no key and value", "Write --set a.b=value");
             } else {
@@ -82,7 +82,7 @@ final class RecipeValues {
         }
     }
 
-    private void addOverride(String key, String text, Place location) {
+    private void addOverride(String key, String text, Location location) {
         try {
             YamlValue value = YamlText.parse(text.isBlank() ? "null" : text, line -> location);
             int dot = key.lastIndexOf('.');
@@ -92,7 +92,7 @@ final class RecipeValues {
         }
     }
 
-    private void add(String section, Place keyLocation, YamlValue value) {
+    private void add(String section, Location keyLocation, YamlValue value) {
         if (value instanceof YamlValue.Fields fields) {
             fields.fields().forEach((name, field) -> addField(section, name, field.keyPlace(), field.value()));
         } else if (!(value instanceof YamlValue.Scalar scalar && scalar.text() == null)) {
@@ -105,7 +105,7 @@ final class RecipeValues {
         }
     }
 
-    private void addField(String section, String name, Place keyLocation, YamlValue value) {
+    private void addField(String section, String name, Location keyLocation, YamlValue value) {
         String path = section.isEmpty() ? name : section + "." + name;
         if (RecipeKeys.has(path)) {
             rawValues.put(path, value);
@@ -188,7 +188,7 @@ final class RecipeValues {
             if (key.fallback().required()) {
                 problem(
                         Code.MISSING_KEY,
-                        new Place(Origin.Kind.FILE, file, 1),
+                        new Location(Origin.Kind.FILE, file, 1),
                         key.path(),
                         "this required key is missing",
                         "Add " + key.path() + ": " + key.type().allowed() + ". " + key.description());
@@ -303,14 +303,14 @@ final class RecipeValues {
         }
     }
 
-    void problem(Code code, Place location, String key, String message, String hint) {
+    void problem(Code code, Location location, String key, String message, String hint) {
         problems.add(new RecipeProblem(code, location.toString(), key, message, hint));
     }
 
     /** Records a problem at the location of a key's value. */
     void contradiction(String key, String message, String hint) {
         YamlValue value = rawValues.get(key);
-        Place location = value == null ? new Place(Origin.Kind.FILE, file, 1) : value.place();
+        Location location = value == null ? new Location(Origin.Kind.FILE, file, 1) : value.place();
         problem(Code.CONTRADICTION, location, key, message, hint);
     }
 

@@ -14,7 +14,7 @@ public final class S3Keys {
     private static final List<String> DATA = List.of("data.train", "data.validation", "prepare.in");
 
     /** Downloads the model metadata that is needed to read a recipe. */
-    public interface Descriptions {
+    public interface MetadataFetcher {
         /** Copies a model's configuration and tokenizer, but not its weights. */
         void fetch(String key, S3Url model) throws IOException;
     }
@@ -28,7 +28,7 @@ public final class S3Keys {
     }
 
     /** Replaces S3 URLs with paths in the cache. Keys that already point to a copy in the run folder are unchanged. */
-    static void useCopies(RecipeValues values, Descriptions fetcher) {
+    static void useCopies(RecipeValues values, MetadataFetcher fetcher) {
         S3Cache cache = S3Cache.ofProcess();
         for (String key : MODELS) {
             if (values.get(key) instanceof String text && S3Url.isUrl(text)) {

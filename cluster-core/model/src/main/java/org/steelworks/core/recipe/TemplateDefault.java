@@ -45,7 +45,9 @@ public final class TemplateDefault {
         return new Recipe(
                 resolved.spec(),
                 resolved.settings(),
-                resolved.stages().stream().map(TemplateDefault::ofEarlierVersions).toList());
+                resolved.stages().stream()
+                        .map(TemplateDefault::ofEarlierVersions)
+                        .toList());
     }
 
     /**
@@ -65,7 +67,8 @@ public final class TemplateDefault {
     }
 
     /** @param previousStage the stage that will produce the starting model, or null */
-    private static Recipe ofModel(Recipe recipe, RunSpec.Training previousStage, Function<ModelSource, String> templates) {
+    private static Recipe ofModel(
+            Recipe recipe, RunSpec.Training previousStage, Function<ModelSource, String> templates) {
         if (!applies(recipe)) {
             return recipe;
         }
@@ -75,9 +78,10 @@ public final class TemplateDefault {
             template = templates.apply(start);
         } else if (previousStage.kind().isFineTuning()) {
             ExamplesSpec earlier = previousStage.examples();
-            boolean hasCustomTemplate = List.of(ExamplesSpec.MODEL, ExamplesSpec.PLAIN).contains(earlier.template())
-                    || earlier.system() != null
-                    || earlier.thinking() != Thinking.AUTO;
+            boolean hasCustomTemplate =
+                    List.of(ExamplesSpec.MODEL, ExamplesSpec.PLAIN).contains(earlier.template())
+                            || earlier.system() != null
+                            || earlier.thinking() != Thinking.AUTO;
             template = hasCustomTemplate ? ExamplesSpec.MODEL : ExamplesSpec.QWEN;
         } else {
             String tokenizer = start.tokenizer() != null

@@ -3,10 +3,10 @@ package org.steelworks.core.recipe;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.builtIn;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.derivedAs;
 import static org.steelworks.core.recipe.RecipeKey.Fallback.mustBeGiven;
-import static org.steelworks.core.recipe.RecipeKeys.CROSS_ENTROPY;
 import static org.steelworks.core.recipe.RecipeKeys.CONFIG;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT_OR_ZERO;
+import static org.steelworks.core.recipe.RecipeKeys.CROSS_ENTROPY;
 import static org.steelworks.core.recipe.RecipeKeys.MODEL;
 import static org.steelworks.core.recipe.RecipeKeys.MODEL_OR_NULL;
 import static org.steelworks.core.recipe.RecipeKeys.NOT_NEGATIVE;
@@ -265,7 +265,12 @@ final class TrainingKeys {
                 builtIn(0.0),
                 CROSS_ENTROPY,
                 "Label smoothing: probability mass spread over the whole vocabulary.");
-        key("train.loss.logit_scale", POSITIVE, builtIn(1.0), CROSS_ENTROPY, "Factor by which the logits are multiplied.");
+        key(
+                "train.loss.logit_scale",
+                POSITIVE,
+                builtIn(1.0),
+                CROSS_ENTROPY,
+                "Factor by which the logits are multiplied.");
     }
 
     static void fork() {

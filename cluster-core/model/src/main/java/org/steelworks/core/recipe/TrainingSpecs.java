@@ -39,7 +39,8 @@ final class TrainingSpecs {
             values.contradiction(
                     "train.global_batch",
                     "the value " + batch + " is not a multiple of train.micro_batch x train.accumulate = " + leafSize,
-                    "Choose " + Math.max(leafSize, batch / leafSize * leafSize) + " or " + (batch / leafSize + 1) * leafSize);
+                    "Choose " + Math.max(leafSize, batch / leafSize * leafSize) + " or "
+                            + (batch / leafSize + 1) * leafSize);
             values.throwIfInvalid();
         }
         values.derive("train.schedule.micro_steps", batch / leafSize * values.getLong("train.accumulate"));
@@ -115,7 +116,8 @@ final class TrainingSpecs {
     private ModelSource model(RecipeValues values, String key, ModelSpec previousModel) {
         if (values.isInherited(key)) {
             checkLength(values, previousModel);
-            return new ModelSource(null, LoraKeys.apply(values, previousModel, true), null, values.text("model.tokenizer"));
+            return new ModelSource(
+                    null, LoraKeys.apply(values, previousModel, true), null, values.text("model.tokenizer"));
         }
         Path config = key.equals(INIT) ? StepName.folderOf(Path.of(values.text(key))) : Path.of(values.text(key));
         ModelSpec spec = values.keptModel();
@@ -158,7 +160,8 @@ final class TrainingSpecs {
     }
 
     private static void checkAgainstModel(RecipeValues values, ModelSpec spec) {
-        if (values.get("data.sequence_length") != null && values.getLong("data.sequence_length") > spec.maxPositions()) {
+        if (values.get("data.sequence_length") != null
+                && values.getLong("data.sequence_length") > spec.maxPositions()) {
             values.contradiction(
                     "data.sequence_length",
                     "the value " + values.getLong("data.sequence_length") + " is longer than the model's "
@@ -168,8 +171,8 @@ final class TrainingSpecs {
         if (values.getLong("train.recompute_layers") > spec.layers()) {
             values.contradiction(
                     "train.recompute_layers",
-                    "the value " + values.getLong("train.recompute_layers") + " is more than the model's " + spec.layers()
-                            + " layers",
+                    "the value " + values.getLong("train.recompute_layers") + " is more than the model's "
+                            + spec.layers() + " layers",
                     "Use at most " + spec.layers());
         }
     }

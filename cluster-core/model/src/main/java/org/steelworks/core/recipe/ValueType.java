@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.List;
-import org.steelworks.core.recipe.YamlValue.Place;
+import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 
 /**
@@ -28,14 +28,14 @@ interface ValueType {
 
     /** Thrown for an invalid value. The message completes the sentence "the value …". */
     final class WrongValue extends Exception {
-        private final transient Place place;
+        private final transient Location place;
 
-        WrongValue(Place place, String message) {
+        WrongValue(Location place, String message) {
             super(message);
             this.place = place;
         }
 
-        Place place() {
+        Location place() {
             return place;
         }
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
-import org.steelworks.core.recipe.YamlValue.Place;
+import org.steelworks.core.recipe.YamlValue.Location;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
 /**
@@ -25,7 +25,7 @@ public final class YamlText {
     private static final YAMLFactory FACTORY = new YAMLFactory();
 
     private final YAMLParser parser;
-    private final IntFunction<Place> locations;
+    private final IntFunction<Location> locations;
     private final Errors errors;
     private final boolean dataJuicer;
 
@@ -34,7 +34,7 @@ public final class YamlText {
         RuntimeException at(int line, String message, String hint);
     }
 
-    private YamlText(YAMLParser parser, IntFunction<Place> locations, Errors errors, boolean dataJuicer) {
+    private YamlText(YAMLParser parser, IntFunction<Location> locations, Errors errors, boolean dataJuicer) {
         this.parser = parser;
         this.locations = locations;
         this.errors = errors;
@@ -47,9 +47,9 @@ public final class YamlText {
      * @param locations maps a 1-based line number to a location
      * @throws RecipeException if the text is invalid or uses unsupported YAML features
      */
-    static YamlValue parse(String text, IntFunction<Place> locations) {
-        Errors errors = (line, message, hint) -> new RecipeException(List.of(
-                new RecipeProblem(RecipeProblem.Code.SYNTAX, locations.apply(line).toString(), "", message, hint)));
+    static YamlValue parse(String text, IntFunction<Location> locations) {
+        Errors errors = (line, message, hint) -> new RecipeException(List.of(new RecipeProblem(
+                RecipeProblem.Code.SYNTAX, locations.apply(line).toString(), "", message, hint)));
         return parse(text, locations, errors, false);
     }
 
@@ -58,10 +58,10 @@ public final class YamlText {
      * reported on the line where the scanner stopped, not on the line of the last valid token.
      */
     public static YamlValue parseDataJuicer(String text, String file, Errors errors) {
-        return parse(text, line -> new Place(Origin.Kind.FILE, file, line), errors, true);
+        return parse(text, line -> new Location(Origin.Kind.FILE, file, line), errors, true);
     }
 
-    private static YamlValue parse(String text, IntFunction<Place> locations, Errors errors, boolean dataJuicer) {
+    private static YamlValue parse(String text, IntFunction<Location> locations, Errors errors, boolean dataJuicer) {
         try (YAMLParser parser = FACTORY.createParser(text)) {
             YamlText yaml = new YamlText(parser, locations, errors, dataJuicer);
             if (parser.nextToken() == null) {
@@ -143,7 +143,7 @@ public final class YamlText {
     }
 
     private YamlValue fields(int depth) throws IOException {
-        Place start = currentLocation();
+        Location start = currentLocation();
         Map<String, YamlValue.Field> fields = new LinkedHashMap<>();
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
@@ -151,7 +151,7 @@ public final class YamlText {
             if (space.isPresent()) {
                 throw refuse("this line has " + space.get() + " where YAML needs a space", OddSpaces.HINT);
             }
-            Place keyPlace = currentLocation();
+            Location keyPlace = currentLocation();
             YamlValue.Field first = fields.get(name);
             if (first != null && !dataJuicer) {
                 throw refuse(
@@ -172,7 +172,7 @@ public final class YamlText {
     }
 
     private YamlValue items(int depth) throws IOException {
-        Place start = currentLocation();
+        Location start = currentLocation();
         List<YamlValue> values = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
             values.add(value(depth + 1));
@@ -180,7 +180,7 @@ public final class YamlText {
         return new YamlValue.Items(values, start);
     }
 
-    private Place currentLocation() {
+    private Location currentLocation() {
         return locations.apply(parser.currentTokenLocation().getLineNr());
     }
 

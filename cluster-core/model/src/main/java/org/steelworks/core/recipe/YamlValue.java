@@ -5,7 +5,7 @@ import java.util.Map;
 
 /** A parsed YAML value and its source location. */
 public sealed interface YamlValue {
-    Place place();
+    Location place();
 
     /** The line on which the value begins, from 1. */
     default int line() {
@@ -16,7 +16,7 @@ public sealed interface YamlValue {
     String describe();
 
     /** A source location: a line in a file, or an override. */
-    record Place(Origin.Kind kind, String source, int line) {
+    record Location(Origin.Kind kind, String source, int line) {
         Origin origin() {
             return new Origin(kind, toString());
         }
@@ -33,7 +33,7 @@ public sealed interface YamlValue {
      * @param text as written; null for null
      * @param value as YAML types it: String, Long, BigInteger, Double, Boolean or null
      */
-    record Scalar(String text, Object value, Place place) implements YamlValue {
+    record Scalar(String text, Object value, Location place) implements YamlValue {
         @Override
         public String describe() {
             return text == null
@@ -45,14 +45,14 @@ public sealed interface YamlValue {
         }
     }
 
-    record Items(List<YamlValue> values, Place place) implements YamlValue {
+    record Items(List<YamlValue> values, Location place) implements YamlValue {
         @Override
         public String describe() {
             return "a list of " + values.size();
         }
     }
 
-    record Fields(Map<String, Field> fields, Place place) implements YamlValue {
+    record Fields(Map<String, Field> fields, Location place) implements YamlValue {
         @Override
         public String describe() {
             return "a map with the keys " + fields.keySet();
@@ -60,5 +60,5 @@ public sealed interface YamlValue {
     }
 
     /** A map entry: the key's location and the value. */
-    record Field(Place keyPlace, YamlValue value) {}
+    record Field(Location keyPlace, YamlValue value) {}
 }

@@ -201,13 +201,15 @@ public record TrainSpec(
 
     /** Returns a copy whose batch sizes are multiplied by the number of sequences per sample. */
     public TrainSpec withRows(int rowsPerSample) {
-        return with(steps, globalBatch * rowsPerSample, microBatch * rowsPerSample, accumulate, schedule, recomputeLayers);
+        return with(
+                steps, globalBatch * rowsPerSample, microBatch * rowsPerSample, accumulate, schedule, recomputeLayers);
     }
 
     /** Returns a copy with the given step count. If the decay length is unset, it is fixed to that count. */
     public TrainSpec withSteps(long totalSteps) {
         Schedule decay = schedule.decaySteps() == 0
-                ? new Schedule(schedule.name(), schedule.warmupSteps(), schedule.minLr(), schedule.microSteps(), totalSteps)
+                ? new Schedule(
+                        schedule.name(), schedule.warmupSteps(), schedule.minLr(), schedule.microSteps(), totalSteps)
                 : schedule;
         return with(totalSteps, globalBatch, microBatch, accumulate, decay, recomputeLayers);
     }

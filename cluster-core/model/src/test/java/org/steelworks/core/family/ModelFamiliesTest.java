@@ -31,7 +31,14 @@ class ModelFamiliesTest {
         "qwen3,   151936, 22016, 32, 32768,  32768, -1, -1"
     })
     void shouldNeedNothingButTheModelType(
-            String type, int vocabulary, int inner, int kvHeads, int maxPositionEmbeddings, int maxPositions, int bos, int eos) {
+            String type,
+            int vocabulary,
+            int inner,
+            int kvHeads,
+            int maxPositionEmbeddings,
+            int maxPositions,
+            int bos,
+            int eos) {
         ModelSpec spec = read("'model_type': '" + type + "'");
 
         assertThat(List.of(

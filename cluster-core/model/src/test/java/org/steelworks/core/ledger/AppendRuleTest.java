@@ -172,7 +172,11 @@ class AppendRuleTest {
 
     private static long carriedAt(DataLedger ledger, long sample) {
         DataLedger extended = accepted(AppendRule.decide(ledger, List.of(C), sample));
-        return extended.sets().get(0).segments().get(extended.segmentCount() - 1).carried();
+        return extended.sets()
+                .get(0)
+                .segments()
+                .get(extended.segmentCount() - 1)
+                .carried();
     }
 
     private static DataLedger accepted(AppendRule.Decision decision) {

@@ -42,8 +42,8 @@ class MixtureRuleTest {
         List<AppendRule.Candidate> added = List.of(shard(0, 'c', 6));
         DataLedger first = accepted(AppendRule.decide(INITIAL, added, 9));
         assertThat(accepted(MixtureRule.decide(first, List.of(0L, 1L), 9)))
-                .isEqualTo(
-                        accepted(AppendRule.decide(accepted(MixtureRule.decide(INITIAL, List.of(0L, 1L), 9)), added, 9)));
+                .isEqualTo(accepted(
+                        AppendRule.decide(accepted(MixtureRule.decide(INITIAL, List.of(0L, 1L), 9)), added, 9)));
     }
 
     @Test

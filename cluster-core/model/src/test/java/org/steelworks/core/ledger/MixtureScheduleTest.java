@@ -90,7 +90,8 @@ class MixtureScheduleTest {
         assertThatThrownBy(() -> new MixtureSchedule(List.of(1L, 2L), List.of(three)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("2 sets");
-        List<WeightChange> outOfOrder = List.of(new WeightChange(8, List.of(1L, 1L)), new WeightChange(7, List.of(1L, 3L)));
+        List<WeightChange> outOfOrder =
+                List.of(new WeightChange(8, List.of(1L, 1L)), new WeightChange(7, List.of(1L, 3L)));
         assertThatThrownBy(() -> new MixtureSchedule(List.of(1L, 2L), outOfOrder))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("sample 8");

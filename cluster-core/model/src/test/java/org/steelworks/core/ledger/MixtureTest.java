@@ -96,7 +96,8 @@ class MixtureTest {
         assertThat(Mixture.integerWeights(List.of(1.0e-300, 3.0e-300))).containsExactly(1L, 3L);
         assertThat(Mixture.integerWeights(List.of(0.123456789012345, 1.0)))
                 .containsExactly(24691357802469L, 200000000000000L);
-        assertThat(Mixture.integerWeights(List.of(1.0 / 3, 2.0 / 3))).containsExactly(333333333333333L, 666666666666667L);
+        assertThat(Mixture.integerWeights(List.of(1.0 / 3, 2.0 / 3)))
+                .containsExactly(333333333333333L, 666666666666667L);
     }
 
     @Test

@@ -37,10 +37,12 @@ class ObjectiveKeysTest {
     void shouldReportWhichObjectivesNeedTheInitialModel() throws Exception {
         assertThat(dpo().needsStartingWeights()).isFalse();
         assertThat(dpo("dpo.keep_reference=false").needsStartingWeights()).isTrue();
-        assertThat(RecipeReader.objective(RunKind.GRPO, List.of()).needsStartingWeights()).isTrue();
+        assertThat(RecipeReader.objective(RunKind.GRPO, List.of()).needsStartingWeights())
+                .isTrue();
         assertThat(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")).needsStartingWeights())
                 .isFalse();
-        assertThat(RecipeReader.objective(RunKind.SFT, List.of()).needsStartingWeights()).isFalse();
+        assertThat(RecipeReader.objective(RunKind.SFT, List.of()).needsStartingWeights())
+                .isFalse();
     }
 
     @Test

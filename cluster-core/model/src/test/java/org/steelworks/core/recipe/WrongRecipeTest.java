@@ -10,9 +10,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.TestModels;
-import org.steelworks.core.testkit.WrongInputs;
 
 /** Fuzzes the recipe reader. Every invalid input must be rejected with a {@link RecipeException}. */
 @ExtendWith(SeedExtension.class)
@@ -63,7 +63,7 @@ class WrongRecipeTest implements Fuzzed {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws Exception {
+    public List<MalformedInputs> readers(Path folder) throws Exception {
         Files.writeString(folder.resolve("tiny.json"), "{}");
         Files.createDirectories(folder.resolve("model"));
         Path file = folder.resolve("recipe.yaml");
@@ -74,7 +74,7 @@ class WrongRecipeTest implements Fuzzed {
         List<byte[]> samples = RECIPES.stream()
                 .map(recipe -> recipe.getBytes(StandardCharsets.UTF_8))
                 .toList();
-        return List.of(new WrongInputs(
+        return List.of(new MalformedInputs(
                 samples,
                 RecipeException.class,
                 MAX_MEMORY_BYTES,

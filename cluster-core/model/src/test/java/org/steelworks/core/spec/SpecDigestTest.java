@@ -43,7 +43,8 @@ class SpecDigestTest {
                 cluster);
     }
 
-    private static final ClusterSpec ONE_WORKER = new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.OtherMachines.WAIT);
+    private static final ClusterSpec ONE_WORKER =
+            new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.OtherMachines.WAIT);
 
     @Test
     void shouldEqualTheDigestComputedFromTheDocumentedText() {
@@ -56,7 +57,11 @@ class SpecDigestTest {
     void shouldIncludeTheDeviceUnlessItIsTheCpu() {
         RunSpec.Training cpu = run("/a", 20, 3407, ONE_WORKER, 3);
         RunSpec.Training cuda = new RunSpec.Training(
-                cpu.model(), cpu.data(), withDevice(TrainSpec.Device.CUDA, cpu.train()), cpu.checkpoint(), cpu.cluster());
+                cpu.model(),
+                cpu.data(),
+                withDevice(TrainSpec.Device.CUDA, cpu.train()),
+                cpu.checkpoint(),
+                cpu.cluster());
 
         assertThat(SpecDigest.canonicalJson(cpu, Map.of("/a/shards", "ab12"))).doesNotContain("device");
         assertThat(SpecDigest.canonicalJson(cuda, Map.of("/a/shards", "ab12"))).contains("\"device\":\"cuda\"");
@@ -67,7 +72,8 @@ class SpecDigestTest {
         RunSpec.Training plain = run("/a", 20, 3407, ONE_WORKER, 3);
         TrainSpec train =
                 plain.train().withReduceDtype(TrainSpec.ReduceDtype.BF16).withSteps(30);
-        RunSpec.Training bf16 = new RunSpec.Training(plain.model(), plain.data(), train, plain.checkpoint(), ONE_WORKER);
+        RunSpec.Training bf16 =
+                new RunSpec.Training(plain.model(), plain.data(), train, plain.checkpoint(), ONE_WORKER);
 
         assertThat(SpecDigest.canonicalJson(bf16, Map.of("/a/shards", "ab12"))).contains("\"reduce_dtype\":\"bf16\"");
     }

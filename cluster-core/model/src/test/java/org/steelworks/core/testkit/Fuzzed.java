@@ -12,11 +12,11 @@ public interface Fuzzed {
      * Creates the readers to fuzz. The fuzzer's process calls this on an instance that JUnit has not initialised.
      * Opened resources last until that process exits.
      */
-    List<WrongInputs> readers(Path folder) throws Exception;
+    List<MalformedInputs> readers(Path folder) throws Exception;
 
     /**
      * Runs the coverage-guided fuzzer. Each implementing test also has a quick variant that calls
-     * {@link WrongInputs#run}.
+     * {@link MalformedInputs#run}.
      */
     @Test
     @Tag("long")

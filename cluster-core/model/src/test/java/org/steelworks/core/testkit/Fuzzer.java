@@ -33,7 +33,7 @@ public final class Fuzzer {
     public static final String ONLY = "steel.fuzz.only";
 
     /** Populated only in the fuzzer's process. */
-    private static final List<WrongInputs> READERS = new ArrayList<>();
+    private static final List<MalformedInputs> READERS = new ArrayList<>();
 
     private Fuzzer() {}
 
@@ -77,7 +77,9 @@ public final class Fuzzer {
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Jazzer.class.getName()));
         command.add("--target_class=" + Fuzzer.class.getName());
         command.add("--keep_going=" + MAX_FINDINGS);
-        command.addAll(List.of("--instrumentation_includes=" + INSTRUMENTED_PACKAGES, "--custom_hook_includes=" + INSTRUMENTED_PACKAGES));
+        command.addAll(List.of(
+                "--instrumentation_includes=" + INSTRUMENTED_PACKAGES,
+                "--custom_hook_includes=" + INSTRUMENTED_PACKAGES));
         // Recipes contain user-supplied regular expressions by design.
         command.add("--disabled_hooks=com.code_intelligence.jazzer.sanitizers.RegexInjection");
         Path findings = Files.createDirectories(Path.of("target", "fuzz").toAbsolutePath());

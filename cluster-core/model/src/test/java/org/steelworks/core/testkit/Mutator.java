@@ -116,7 +116,10 @@ public final class Mutator {
             end++;
         }
         return spliced(
-                bytes, start, end, TEXT_NUMBERS.get(random.nextInt(TEXT_NUMBERS.size())).getBytes(ISO_8859_1));
+                bytes,
+                start,
+                end,
+                TEXT_NUMBERS.get(random.nextInt(TEXT_NUMBERS.size())).getBytes(ISO_8859_1));
     }
 
     private static boolean isDigit(byte b) {

@@ -255,7 +255,8 @@ public final class CoordinatorMachine {
         int crashes = countsAsCrash ? watch.crashed() : 0;
         onExited(member, reason, nowNs);
         if (crashes >= MAX_CONSECUTIVE_CRASHES) {
-            onFailure(ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, accepted()) + 1, member.worker(), reason), nowNs);
+            onFailure(
+                    ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, accepted()) + 1, member.worker(), reason), nowNs);
         }
     }
 
@@ -592,7 +593,8 @@ public final class CoordinatorMachine {
                 }
             }
             case NEVER_ALIKE ->
-                fail(ReasonCode.NON_FINITE_VARIES.of(description, planner.nonFinite().attempts()));
+                fail(ReasonCode.NON_FINITE_VARIES.of(
+                        description, planner.nonFinite().attempts()));
             case OPEN -> {
                 planner.rotate();
                 changeGeneration(ReasonCode.NON_FINITE_RETRIED.of(description), nowNs);

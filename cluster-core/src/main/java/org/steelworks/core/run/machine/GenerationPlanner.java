@@ -106,7 +106,8 @@ final class GenerationPlanner {
                 workers.maxMembers(),
                 generations.plan() == null ? null : generations.plan().generation());
         List<StopReport> reports = round.answers(chosen);
-        Decision knownDecision = generations.plan() == null ? null : generations.plan().decision();
+        Decision knownDecision =
+                generations.plan() == null ? null : generations.plan().decision();
         RecoveryPlan recovery = RecoveryPlan.of(
                 reports,
                 knownDecision,
@@ -229,7 +230,8 @@ final class GenerationPlanner {
         List<BitSet> previous = chosen.stream()
                 .map(member -> placement.getOrDefault(member, new BitSet()))
                 .toList();
-        HolderPlan plan = HolderPlan.of(settings.bucketElements(), machines, settings.replicas(), heldBuckets, previous);
+        HolderPlan plan =
+                HolderPlan.of(settings.bucketElements(), machines, settings.replicas(), heldBuckets, previous);
         placement.clear();
         for (int member = 0; member < chosen.size(); member++) {
             placement.put(chosen.get(member), plan.placement().get(member));

@@ -293,8 +293,8 @@ final class Membership {
     Reason distrust(Member member, StepNotice.Differs notice) {
         Member primary = generations.members().get(notice.primary());
         long trusted = Math.max(0, notice.step() - settings.weightsDigestEvery());
-        Reason reason =
-                ReasonCode.WEIGHTS_DIFFER.of(member.worker(), primary.worker(), notice.bucket(), notice.step(), trusted);
+        Reason reason = ReasonCode.WEIGHTS_DIFFER.of(
+                member.worker(), primary.worker(), notice.bucket(), notice.step(), trusted);
         notices.about(Type.DIFFERS, member, reason);
         // The state may have been corrupted between that comparison and the save of the same step.
         doubt = new Doubt(Math.max(0, trusted - 1), reason, List.of(member, primary));

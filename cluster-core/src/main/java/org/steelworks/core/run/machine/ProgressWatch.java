@@ -246,8 +246,9 @@ final class ProgressWatch {
             Reason reason = ReasonCode.NEVER_READY.of(Liveness.seconds(standstill.idleNs()));
             // members whose node cannot fetch its files never enter the generation, and the others wait for their
             // weights
-            List<Member> notEntered =
-                    late.stream().filter(member -> !heartbeats.containsKey(member)).toList();
+            List<Member> notEntered = late.stream()
+                    .filter(member -> !heartbeats.containsKey(member))
+                    .toList();
             (notEntered.isEmpty() ? late : notEntered).forEach(member -> workers.expel(member, reason));
         }
         return Optional.of(

@@ -62,7 +62,9 @@ final class SaveRetry {
         lastFailure = reason;
         atEnd = last;
         long maxBackoffNs = last ? MAX_BACKOFF_AT_END_NS : MAX_BACKOFF_NS;
-        dueNs = inFlight.isEmpty() ? nowNs + Math.min(maxBackoffNs, INITIAL_BACKOFF_NS << Math.min(failures - 1, 20)) : -1;
+        dueNs = inFlight.isEmpty()
+                ? nowNs + Math.min(maxBackoffNs, INITIAL_BACKOFF_NS << Math.min(failures - 1, 20))
+                : -1;
     }
 
     /**

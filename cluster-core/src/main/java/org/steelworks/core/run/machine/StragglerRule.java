@@ -47,7 +47,9 @@ final class StragglerRule {
         }
         long medianNs = medianOfOthers(member);
         boolean isSlow = slow.contains(member);
-        boolean crossedThreshold = isSlow ? ns < STEADY_FACTOR * medianNs : ns >= SLOW_FACTOR * medianNs && ns - medianNs >= MIN_DIFFERENCE_NS;
+        boolean crossedThreshold = isSlow
+                ? ns < STEADY_FACTOR * medianNs
+                : ns >= SLOW_FACTOR * medianNs && ns - medianNs >= MIN_DIFFERENCE_NS;
         if (!crossedThreshold) {
             consecutiveReports.remove(member);
             return null;

@@ -255,7 +255,8 @@ class CoordinatorMachineTest {
 
         assertThat(advanceTime(1800, member -> member.equals(members.get(0)) ? busy(Activity.LOADING) : idle(member)))
                 .isEqualTo(1800);
-        assertThat(advanceTime(1800, member -> Progress.NONE.plusReceived(nowNs))).isEqualTo(1800);
+        assertThat(advanceTime(1800, member -> Progress.NONE.plusReceived(nowNs)))
+                .isEqualTo(1800);
 
         assertThat(advanceTime(60, this::idle)).isBetween(10.0, 10.5);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
@@ -413,12 +414,14 @@ class CoordinatorMachineTest {
         machine.onNotice(members.get(0), new StepNotice.Stable(1, 9, steps), nowNs);
         machine.onNotice(members.get(0), new StepNotice.Heartbeat(1, Progress.NONE, 8, List.of()), nowNs);
         advanceTime(1, member -> busy(Activity.COMPUTING));
-        long requestedStep = Long.parseLong(effects.calls.get(effects.calls.size() - 1).substring("save ".length()));
+        long requestedStep =
+                Long.parseLong(effects.calls.get(effects.calls.size() - 1).substring("save ".length()));
         assertThat(requestedStep).isGreaterThan(10);
 
         machine.saves()
                 .onPart(
-                        new WorkerProtocol.Saved(new RunId("r"), members.get(0), 1, requestedStep, requestedStep, "f", 1, List.of()),
+                        new WorkerProtocol.Saved(
+                                new RunId("r"), members.get(0), 1, requestedStep, requestedStep, "f", 1, List.of()),
                         nowNs);
         assertThat(effects.calls).contains("part of " + requestedStep + ", timed");
         assertThat(reasons(RunNotice.Type.CHECKPOINT_FAILED)).isEmpty();
@@ -640,7 +643,9 @@ class CoordinatorMachineTest {
         effects.calls.clear();
         advanceTime(60, member -> null);
         assertThat(effects.calls).containsExactly("expel if silent 0");
-        assertThat(advanceTime(600, member -> null)).as("seconds without any worker").isEqualTo(600);
+        assertThat(advanceTime(600, member -> null))
+                .as("seconds without any worker")
+                .isEqualTo(600);
         members.set(0, stale);
         machine.onRegistered(stale, 0, nowNs);
         stopAt(4, 1);

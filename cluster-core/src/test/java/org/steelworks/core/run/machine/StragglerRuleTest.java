@@ -28,7 +28,8 @@ class StragglerRuleTest {
     @Test
     void shouldReportAStragglerAndItsRecoveryAfterTwoReportsEach() {
         assertThat(reportRound(1000)).isNull();
-        assertThat(reportRound(1000)).isEqualTo(new StragglerRule.Finding(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
+        assertThat(reportRound(1000))
+                .isEqualTo(new StragglerRule.Finding(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
         assertThat(reportRound(1000)).as("said once").isNull();
         assertThat(reportRound(110)).isNull();
         assertThat(reportRound(110)).isEqualTo(new StragglerRule.Finding(false, ReasonCode.STEADY.of()));

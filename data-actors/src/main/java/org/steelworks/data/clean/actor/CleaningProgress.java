@@ -54,8 +54,17 @@ final class CleaningProgress {
     }
 
     PrepareProgress snapshot(int nodes, Reason blockedReason) {
-        long partialBytes = bytesInProgress.values().stream().mapToLong(Long::longValue).sum();
+        long partialBytes =
+                bytesInProgress.values().stream().mapToLong(Long::longValue).sum();
         return new PrepareProgress(
-                unitsDone, unitsTotal, bytesDone + partialBytes, bytesTotal, documents, kept, nodes, blockedReason, finishing);
+                unitsDone,
+                unitsTotal,
+                bytesDone + partialBytes,
+                bytesTotal,
+                documents,
+                kept,
+                nodes,
+                blockedReason,
+                finishing);
     }
 }

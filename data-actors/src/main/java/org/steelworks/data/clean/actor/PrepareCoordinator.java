@@ -31,8 +31,8 @@ import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.ProgressListener;
-import org.steelworks.data.clean.flow.ProgressListener.NodeNews;
-import org.steelworks.data.clean.flow.ProgressListener.What;
+import org.steelworks.data.clean.flow.ProgressListener.EventType;
+import org.steelworks.data.clean.flow.ProgressListener.NodeEvent;
 import org.steelworks.data.clean.flow.SearchGroup;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
@@ -69,14 +69,23 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private static final String OWN_PROCESS = "own process";
 
     sealed interface Command
-            permits Reported, ChildOver, Hosts, OpenAgain, Stop, TryAgain, NextStage, Written, Published, StepFailed {}
+            permits Reported,
+                    ChildStopped,
+                    Hosts,
+                    OpenAgain,
+                    Stop,
+                    TryAgain,
+                    NextStage,
+                    Written,
+                    Published,
+                    StepFailed {}
 
     /** Ends the run; units that are done stay done. */
     record Stop() implements Command {}
 
     private record Reported(UnitReport report) implements Command {}
 
-    private record ChildOver(String attempt) implements Command {}
+    private record ChildStopped(String attempt) implements Command {}
 
     private record Hosts(Set<ActorRef<UnitHost.Command>> reachable) implements Command {}
 
@@ -105,7 +114,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             UnitStore store,
             UnitLedger ledger,
             String owner,
-            UnitPlaces places,
+            UnitPlacement places,
             PrepareSteps steps,
             ProgressListener listener,
             BiConsumer<PrepareReport, Throwable> end) {}
@@ -150,7 +159,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                         .toList(),
                 MAX_CONCURRENT_UNITS);
         earlier.forEach((unit, counts) -> progress.done(work.plan().units().get(unit), counts));
-        if (work.places() instanceof UnitPlaces.OwnProcess local) {
+        if (work.places() instanceof UnitPlacement.InProcess local) {
             this.flow = new PrepareFlow(work.plan(), work.folder(), work.store(), local.executor(), local.nanoClock());
             tracker.open(OWN_PROCESS);
         } else {
@@ -170,7 +179,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Reported.class, this::onReported)
-                .onMessage(ChildOver.class, this::onChildStopped)
+                .onMessage(ChildStopped.class, this::onChildStopped)
                 .onMessage(Hosts.class, this::onHosts)
                 .onMessage(OpenAgain.class, this::onOpenAgain)
                 .onMessage(TryAgain.class, this::onTryAgain)
@@ -195,23 +204,30 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return this;
     }
 
-    private void begin(UnitTracker.Deal assignment) {
+    private void begin(UnitTracker.Assignment assignment) {
         Unit unit = work.plan().units().get(assignment.unit());
-        if (work.places() instanceof UnitPlaces.DataNodes remote) {
-            send(assignment, UnitOrder.of(work.plan(), work.folder(), remote.recipe(), unit, work.owner(), assignment.attempt()));
+        if (work.places() instanceof UnitPlacement.DataNodes remote) {
+            send(
+                    assignment,
+                    UnitOrder.of(
+                            work.plan(), work.folder(), remote.recipe(), unit, work.owner(), assignment.attempt()));
         } else {
             spawn(assignment, UnitActor.create(flow, unit, assignment.attempt(), reports));
         }
     }
 
-    private void beginSearch(UnitTracker.Deal assignment) {
+    private void beginSearch(UnitTracker.Assignment assignment) {
         SearchTask task = new SearchTask(stage, assignment.unit());
-        if (work.places() instanceof UnitPlaces.DataNodes remote) {
-            send(assignment, UnitOrder.of(work.plan(), work.folder(), remote.recipe(), task, work.owner(), assignment.attempt()));
+        if (work.places() instanceof UnitPlacement.DataNodes remote) {
+            send(
+                    assignment,
+                    UnitOrder.of(
+                            work.plan(), work.folder(), remote.recipe(), task, work.owner(), assignment.attempt()));
         } else {
             List<Deduplicator> deduplicators =
                     SearchGroup.deduplicators(work.plan()).get(stage.group());
-            SearchWork search = new SearchWork(work.folder(), deduplicators, task, assignment.attempt(), tasksPerHost());
+            SearchWork search =
+                    new SearchWork(work.folder(), deduplicators, task, assignment.attempt(), tasksPerHost());
             searches.put(assignment.attempt(), search.start(reports));
         }
     }
@@ -222,14 +238,14 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return flow == null ? tasks : Math.min(tasks, work.plan().spec().parallelism());
     }
 
-    private void send(UnitTracker.Deal assignment, UnitOrder order) {
+    private void send(UnitTracker.Assignment assignment, UnitOrder order) {
         spawn(assignment, RemoteUnit.create(nodes.host(assignment.node()), order, reports));
     }
 
-    private void spawn(UnitTracker.Deal assignment, Behavior<?> attempt) {
+    private void spawn(UnitTracker.Assignment assignment, Behavior<?> attempt) {
         ActorRef<?> child = getContext().spawn(attempt, "unit-" + assignment.attempt());
         children.put(assignment.attempt(), child);
-        getContext().watchWith(child, new ChildOver(assignment.attempt()));
+        getContext().watchWith(child, new ChildStopped(assignment.attempt()));
     }
 
     private Behavior<Command> onReported(Reported reported) {
@@ -333,7 +349,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         }
         getContext().getLog().warn("unit {} of {} failed and is tried again: {}", number, origin(number), reason);
         if (flow == null) {
-            reportNodeEvent(What.FAILED, host, ReasonCode.UNIT_RETRIED.of(number, origin(number), reason));
+            reportNodeEvent(EventType.FAILED, host, ReasonCode.UNIT_RETRIED.of(number, origin(number), reason));
         }
         getContext()
                 .scheduleOnce(RETRY_AFTER.multipliedBy(failures), getContext().getSelf(), new TryAgain(number));
@@ -343,7 +359,9 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private Behavior<Command> onReturned(UnitReport.Returned returned, int number, String host) {
         if (returned.why() == UnitReport.Why.UNFIT) {
             Optional<String> changed = changedModel()
-                    .or(() -> stage == null ? detectInputChange(work.plan().units().get(number)) : Optional.empty());
+                    .or(() -> stage == null
+                            ? detectInputChange(work.plan().units().get(number))
+                            : Optional.empty());
             if (changed.isPresent()) {
                 return onFailed(returned.attempt(), number, host, changed.get());
             }
@@ -359,7 +377,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             case UNFIT -> {
                 // The node is retried repeatedly, so report each refusal only once.
                 if (nodes.recordRefusal(host, returned.reason())) {
-                    reportNodeEvent(What.REFUSED, host, Reason.plain(returned.reason()));
+                    reportNodeEvent(EventType.REFUSED, host, Reason.plain(returned.reason()));
                     reportMoved(number, host, ReasonCode.UNIT_REFUSED.of());
                 }
                 schedule(UNFIT_RETRY_DELAY, new OpenAgain(host));
@@ -391,14 +409,14 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private void reportMoved(int number, String host, Reason reason) {
-        reportNodeEvent(What.MOVED, host, ReasonCode.UNIT_MOVED.of(number, origin(number), reason));
+        reportNodeEvent(EventType.MOVED, host, ReasonCode.UNIT_MOVED.of(number, origin(number), reason));
     }
 
-    private void reportNodeEvent(What what, String host, Reason reason) {
-        work.listener().node(new NodeNews(what, UnitNodes.name(host), reason));
+    private void reportNodeEvent(EventType what, String host, Reason reason) {
+        work.listener().node(new NodeEvent(what, UnitNodes.name(host), reason));
     }
 
-    private Behavior<Command> onChildStopped(ChildOver stopped) {
+    private Behavior<Command> onChildStopped(ChildStopped stopped) {
         OptionalInt unit = tracker.unit(stopped.attempt());
         return unit.isEmpty()
                 ? this
@@ -413,11 +431,11 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         UnitNodes.Change change = nodes.update(hosts.reachable());
         change.vanished().forEach(host -> {
             tracker.close(host);
-            reportNodeEvent(What.LOST, host, ReasonCode.DATA_NODE_GONE.of());
+            reportNodeEvent(EventType.LOST, host, ReasonCode.DATA_NODE_GONE.of());
         });
         change.appeared().forEach(host -> {
             tracker.open(host);
-            reportNodeEvent(What.JOINED, host, ReasonCode.DATA_NODE_READY.of());
+            reportNodeEvent(EventType.JOINED, host, ReasonCode.DATA_NODE_READY.of());
         });
         return dispatch();
     }

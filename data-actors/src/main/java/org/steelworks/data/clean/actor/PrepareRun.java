@@ -77,7 +77,7 @@ public final class PrepareRun {
             LongSupplier nanoClock) {
         ExecutorService executor = CleaningThreads.start(spec.parallelism());
         PrepareRun run = new PrepareRun(PrepareSteps.IN_PROCESS, executor::shutdown);
-        run.start(spec, system, listener, store, new UnitPlaces.OwnProcess(executor, nanoClock));
+        run.start(spec, system, listener, store, new UnitPlacement.InProcess(executor, nanoClock));
         return run;
     }
 
@@ -91,12 +91,12 @@ public final class PrepareRun {
     public static PrepareRun onDataNodes(
             PrepareSpec spec, RecipeText recipe, PrepareSteps steps, ActorSystem<?> system, ProgressListener listener) {
         PrepareRun run = new PrepareRun(steps, () -> {});
-        run.start(spec, system, listener, new DurableStore(), new UnitPlaces.DataNodes(recipe));
+        run.start(spec, system, listener, new DurableStore(), new UnitPlacement.DataNodes(recipe));
         return run;
     }
 
     private void start(
-            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlaces places) {
+            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement places) {
         // a step may wait for a child process, and must not occupy a dispatcher meanwhile
         Daemons.start("prepare-begin", () -> begin(spec, system, listener, store, places));
     }
@@ -119,7 +119,7 @@ public final class PrepareRun {
     }
 
     private void begin(
-            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlaces places) {
+            PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlacement places) {
         FileChannel lock = null;
         try {
             PreparePlan plan = steps.plan(spec);
@@ -176,7 +176,8 @@ public final class PrepareRun {
     }
 
     /** A finished result stays valid after the rules change, because shards and runs may have been made of it. */
-    private Optional<PrepareReport> findCompletedReport(PreparePlan plan, ProgressListener listener) throws IOException {
+    private Optional<PrepareReport> findCompletedReport(PreparePlan plan, ProgressListener listener)
+            throws IOException {
         Path out = plan.spec().out();
         for (String digest : plan.earlierDigests()) {
             Optional<PrepareReport> earlier = steps.complete(out, digest);

@@ -20,9 +20,9 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
     /** Much longer than a round trip, and much shorter than an acceptable wait for a unit. */
     static final Duration RESEND_INTERVAL = Duration.ofSeconds(5);
 
-    sealed interface Command permits Told, Repeat {}
+    sealed interface Command permits Reported, Repeat {}
 
-    private record Told(UnitReport report) implements Command {}
+    private record Reported(UnitReport report) implements Command {}
 
     private record Repeat() implements Command {}
 
@@ -43,7 +43,7 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
             ActorRef<UnitReport> reportTo) {
         super(context);
         this.host = host;
-        this.order = new UnitHost.Do(order, context.messageAdapter(UnitReport.class, Told::new));
+        this.order = new UnitHost.Do(order, context.messageAdapter(UnitReport.class, Reported::new));
         this.reportTo = reportTo;
         context.watch(host);
         host.tell(this.order);
@@ -53,13 +53,13 @@ final class RemoteUnit extends AbstractBehavior<RemoteUnit.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Told.class, this::onReported)
+                .onMessage(Reported.class, this::onReported)
                 .onMessage(Repeat.class, this::onRepeat)
                 .onSignal(Terminated.class, this::onHostGone)
                 .build();
     }
 
-    private Behavior<Command> onReported(Told reported) {
+    private Behavior<Command> onReported(Reported reported) {
         if (!reported.report().attempt().equals(order.order().attempt())) {
             return this;
         }

@@ -14,11 +14,11 @@ import org.steelworks.data.read.unit.UnitTally;
 
 /** Runs one attempt at a unit in this process, reports its progress and result, and stops. */
 final class UnitActor extends AbstractBehavior<UnitActor.Command> {
-    sealed interface Command permits Ended, Broken {}
+    sealed interface Command permits Completed, Failed {}
 
-    private record Ended(UnitTally tally) implements Command {}
+    private record Completed(UnitTally tally) implements Command {}
 
-    private record Broken(Throwable cause) implements Command {}
+    private record Failed(Throwable cause) implements Command {}
 
     private final String attempt;
     private final ActorRef<UnitReport> reportTo;
@@ -34,7 +34,7 @@ final class UnitActor extends AbstractBehavior<UnitActor.Command> {
         this.reportTo = reportTo;
         context.pipeToSelf(
                 flow.run(unit, attempt, context.getSystem(), progressCallback()),
-                (tally, failure) -> failure == null ? new Ended(tally) : new Broken(failure));
+                (tally, failure) -> failure == null ? new Completed(tally) : new Failed(failure));
     }
 
     /** Returns a callback that reports the total bytes read. The stream never calls it concurrently. */
@@ -49,17 +49,17 @@ final class UnitActor extends AbstractBehavior<UnitActor.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Ended.class, this::onCompleted)
-                .onMessage(Broken.class, this::onFailed)
+                .onMessage(Completed.class, this::onCompleted)
+                .onMessage(Failed.class, this::onFailed)
                 .build();
     }
 
-    private Behavior<Command> onCompleted(Ended completed) {
+    private Behavior<Command> onCompleted(Completed completed) {
         reportTo.tell(new UnitReport.Done(attempt, completed.tally()));
         return Behaviors.stopped();
     }
 
-    private Behavior<Command> onFailed(Broken failed) {
+    private Behavior<Command> onFailed(Failed failed) {
         getContext().getLog().debug("attempt {} failed", attempt, FailureText.cause(failed.cause()));
         reportTo.tell(new UnitReport.Failed(attempt, FailureText.of(failed.cause())));
         return Behaviors.stopped();

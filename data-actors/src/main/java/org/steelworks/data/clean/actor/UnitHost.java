@@ -49,30 +49,30 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     private static final Duration IDLE_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     /** A message to a host. */
-    public sealed interface Command permits Do, Told, Checked, Over, AskerGone, LookRound {}
+    public sealed interface Command permits Do, Reported, Checked, UnitStopped, RequesterTerminated, IdleCheck {}
 
     /** Requests an attempt. Reports go to {@code replyTo}. */
     record Do(UnitOrder order, ActorRef<UnitReport> replyTo) implements Command, WireMessage {}
 
-    private record Told(UnitReport report) implements Command {}
+    private record Reported(UnitReport report) implements Command {}
 
     /** The result of checking an order: either the recipe to run or the reason for refusing it. */
     private record Checked(String attempt, OperatorRecipe recipe, String obstacle) implements Command {}
 
-    private record Over(String attempt) implements Command {}
+    private record UnitStopped(String attempt) implements Command {}
 
-    private record AskerGone(String attempt) implements Command {}
+    private record RequesterTerminated(String attempt) implements Command {}
 
-    private record LookRound() implements Command {}
+    private record IdleCheck() implements Command {}
 
     /** An attempt whose requester is still alive. */
-    private static final class Held {
+    private static final class Attempt {
         private final Do order;
         private Runnable abort = () -> {};
         private UnitReport end;
         private volatile boolean abandoned;
 
-        Held(Do order) {
+        Attempt(Do order) {
             this.order = order;
         }
 
@@ -91,7 +91,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     private final Executor blocking;
     private final ActorRef<UnitReport> reports;
     private final HostRecipes recipes = new HostRecipes(CACHED_RECIPES);
-    private final Map<String, Held> attempts = new HashMap<>();
+    private final Map<String, Attempt> attempts = new HashMap<>();
     /** Attempts that use memory and threads, including abandoned ones that have not stopped yet. */
     private final Set<String> running = new HashSet<>();
 
@@ -141,8 +141,8 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         this.nanoClock = nanoClock;
         this.executor = CleaningThreads.start(threads);
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
-        this.reports = context.messageAdapter(UnitReport.class, Told::new);
-        timers.startTimerWithFixedDelay(new LookRound(), IDLE_CHECK_INTERVAL);
+        this.reports = context.messageAdapter(UnitReport.class, Reported::new);
+        timers.startTimerWithFixedDelay(new IdleCheck(), IDLE_CHECK_INTERVAL);
         context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
     }
 
@@ -151,32 +151,34 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return newReceiveBuilder()
                 .onMessage(Do.class, this::onDo)
                 .onMessage(Checked.class, this::onChecked)
-                .onMessage(Told.class, this::onReported)
-                .onMessage(Over.class, this::onUnitStopped)
-                .onMessage(AskerGone.class, this::onRequesterTerminated)
-                .onMessage(LookRound.class, this::onIdleCheck)
+                .onMessage(Reported.class, this::onReported)
+                .onMessage(UnitStopped.class, this::onUnitStopped)
+                .onMessage(RequesterTerminated.class, this::onRequesterTerminated)
+                .onMessage(IdleCheck.class, this::onIdleCheck)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
     }
 
     private Behavior<Command> onDo(Do order) {
         String attempt = order.order().attempt();
-        Held known = attempts.get(attempt);
+        Attempt known = attempts.get(attempt);
         if (known != null) {
             if (known.end != null) {
                 order.replyTo().tell(known.end);
             }
             return this;
         }
-        if (running.size() >= Math.max(MIN_CONCURRENT_UNITS, processes == null ? threads : Math.min(threads, processes.parallel()))) {
+        if (running.size()
+                >= Math.max(
+                        MIN_CONCURRENT_UNITS, processes == null ? threads : Math.min(threads, processes.parallel()))) {
             order.replyTo()
                     .tell(new UnitReport.Returned(
                             attempt, UnitReport.Why.BUSY, "it has " + running.size() + " units in progress"));
             return this;
         }
-        attempts.put(attempt, new Held(order));
+        attempts.put(attempt, new Attempt(order));
         running.add(attempt);
-        getContext().watchWith(order.replyTo(), new AskerGone(attempt));
+        getContext().watchWith(order.replyTo(), new RequesterTerminated(attempt));
         if (processes != null) {
             startInChild(attempts.get(attempt));
             return this;
@@ -190,7 +192,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return this;
     }
 
-    private void startInChild(Held attempt) {
+    private void startInChild(Attempt attempt) {
         UnitOrder order = attempt.order.order();
         String name = order.attempt();
         // processes cannot share a thread pool, so each unit gets its share when it starts
@@ -201,14 +203,14 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
                                 new UnitWork(order, share),
                                 bytes -> reports.tell(new UnitReport.Read(name, bytes)),
                                 () -> attempt.abandoned),
-                        (result, failure) -> new Told(
+                        (result, failure) -> new Reported(
                                 failure == null
                                         ? result.report(name)
                                         : new UnitReport.Failed(name, FailureText.of(failure))));
     }
 
     private Behavior<Command> onChecked(Checked checked) {
-        Held attempt = attempts.get(checked.attempt());
+        Attempt attempt = attempts.get(checked.attempt());
         if (attempt == null) {
             running.remove(checked.attempt());
         } else if (checked.obstacle() != null) {
@@ -226,13 +228,13 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
             attempt.abort = flow::abort;
             ActorRef<UnitActor.Command> unit =
                     getContext().spawnAnonymous(UnitActor.create(flow, order.unit(), checked.attempt(), reports));
-            getContext().watchWith(unit, new Over(checked.attempt()));
+            getContext().watchWith(unit, new UnitStopped(checked.attempt()));
         }
         return this;
     }
 
-    private Behavior<Command> onReported(Told reported) {
-        Held attempt = attempts.get(reported.report().attempt());
+    private Behavior<Command> onReported(Reported reported) {
+        Attempt attempt = attempts.get(reported.report().attempt());
         if (reported.report() instanceof UnitReport.Read) {
             if (attempt != null) {
                 attempt.order.replyTo().tell(reported.report());
@@ -247,22 +249,24 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return this;
     }
 
-    private static void end(Held attempt, UnitReport report) {
+    private static void end(Attempt attempt, UnitReport report) {
         attempt.end = report;
         attempt.order.replyTo().tell(report);
     }
 
-    private Behavior<Command> onUnitStopped(Over stopped) {
+    private Behavior<Command> onUnitStopped(UnitStopped stopped) {
         running.remove(stopped.attempt());
-        Held attempt = attempts.get(stopped.attempt());
+        Attempt attempt = attempts.get(stopped.attempt());
         if (attempt != null && attempt.end == null) {
-            end(attempt, new UnitReport.Failed(stopped.attempt(), "its actor ended without a result, see the node's log"));
+            end(
+                    attempt,
+                    new UnitReport.Failed(stopped.attempt(), "its actor ended without a result, see the node's log"));
         }
         return this;
     }
 
-    private Behavior<Command> onRequesterTerminated(AskerGone gone) {
-        Held attempt = attempts.remove(gone.attempt());
+    private Behavior<Command> onRequesterTerminated(RequesterTerminated gone) {
+        Attempt attempt = attempts.remove(gone.attempt());
         if (attempt != null && attempt.end == null) {
             getContext().getLog().info("attempt {} is abandoned: its coordinator is gone", gone.attempt());
             attempt.abandon();
@@ -270,7 +274,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         return this;
     }
 
-    private Behavior<Command> onIdleCheck(LookRound check) {
+    private Behavior<Command> onIdleCheck(IdleCheck check) {
         if (idle && running.isEmpty()) {
             recipes.clear();
         }
@@ -279,7 +283,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     }
 
     private Behavior<Command> onPostStop(PostStop signal) {
-        attempts.values().forEach(Held::abandon);
+        attempts.values().forEach(Attempt::abandon);
         executor.shutdown();
         return this;
     }

@@ -5,7 +5,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
-import org.steelworks.data.clean.WordSplit;
+import org.steelworks.data.clean.WordSplitter;
 
 /**
  * Drops documents that share a band of MinHash values (Broder 1997) with an earlier one. A text shorter than a shingle
@@ -16,7 +16,7 @@ import org.steelworks.data.clean.WordSplit;
  * @param window the number of tokens per shingle, at least 1
  */
 public record MinHashDeduplicator(
-        String tokens, WordSplit pieces, int window, Comparison comparison, MinHashBands bands)
+        String tokens, WordSplitter pieces, int window, TextNormalizer comparison, MinHashBands bands)
         implements Deduplicator {
     public static final String NAME = "document_minhash_deduplicator";
 
@@ -38,7 +38,7 @@ public record MinHashDeduplicator(
     }
 
     /** Creates a deduplicator that needs no tokenizer model. */
-    public MinHashDeduplicator(String tokens, int window, Comparison comparison, MinHashBands bands) {
+    public MinHashDeduplicator(String tokens, int window, TextNormalizer comparison, MinHashBands bands) {
         this(tokens, null, window, comparison, bands);
     }
 

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.steelworks.data.clean.WordSplit;
+import org.steelworks.data.clean.WordSplitter;
 import org.steelworks.text.PythonCharacters;
 
 /**
@@ -123,7 +123,7 @@ final class Shingles {
     }
 
     /** Tokenizes with {@code split} and joins the tokens without a separator. */
-    static Shingles of(String text, WordSplit split) {
+    static Shingles of(String text, WordSplitter split) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(text.length());
         IntStream.Builder ends = IntStream.builder();
         split.forEachWord(text, word -> {

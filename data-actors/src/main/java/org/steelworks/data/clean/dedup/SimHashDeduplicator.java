@@ -13,7 +13,7 @@ import org.steelworks.data.clean.Likeness;
  * @param near the Hamming distance criterion
  */
 public record SimHashDeduplicator(
-        String tokens, int window, boolean lastShingle, Comparison comparison, Likeness.Near near)
+        String tokens, int window, boolean lastShingle, TextNormalizer comparison, Likeness.Near near)
         implements Deduplicator {
     public static final String NAME = "document_simhash_deduplicator";
 

@@ -103,13 +103,13 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
 
     /** The kept and the dropped documents nearest to one bound, each sorted by distance. */
     private static final class Nearest {
-        private final List<Near> kept = new ArrayList<>();
-        private final List<Near> dropped = new ArrayList<>();
+        private final List<BoundaryExample> kept = new ArrayList<>();
+        private final List<BoundaryExample> dropped = new ArrayList<>();
         private final double[] keptDistances = new double[OperatorEvidence.MAX_NEAREST];
         private final double[] droppedDistances = new double[OperatorEvidence.MAX_NEAREST];
 
         void offer(Document document, String text, Verdict verdict, double distance) {
-            List<Near> nearest = verdict.keep() ? kept : dropped;
+            List<BoundaryExample> nearest = verdict.keep() ? kept : dropped;
             double[] distances = verdict.keep() ? keptDistances : droppedDistances;
             int at = nearest.size();
             while (at > 0 && distances[at - 1] > distance) {
@@ -126,15 +126,15 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
             nearest.add(at, of(document, text, verdict));
         }
 
-        List<Near> all() {
-            List<Near> all = new ArrayList<>(kept);
+        List<BoundaryExample> all() {
+            List<BoundaryExample> all = new ArrayList<>(kept);
             all.addAll(dropped);
             return all;
         }
     }
 
-    private static Near of(Document document, String text, Verdict verdict) {
-        return new Near(
+    private static BoundaryExample of(Document document, String text, Verdict verdict) {
+        return new BoundaryExample(
                 document.source(), document.index(), verdict.value(), verdict.keep(), DropExample.excerpt(text));
     }
 

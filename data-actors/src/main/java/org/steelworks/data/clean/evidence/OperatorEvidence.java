@@ -25,8 +25,8 @@ public record OperatorEvidence(
         List<DropExample> examples,
         Map<Integer, Long> bins,
         Map<String, Long> labels,
-        List<Near> low,
-        List<Near> high,
+        List<BoundaryExample> low,
+        List<BoundaryExample> high,
         long droppedBytes,
         List<String> firstDroppedBy) {
     static final int MAX_EXAMPLES = 10;
@@ -78,8 +78,9 @@ public record OperatorEvidence(
         }
     }
 
-    private static List<Near> nearest(List<Near> earlier, List<Near> later, double bound) {
-        List<Near> nearest = new ArrayList<>();
+    private static List<BoundaryExample> nearest(
+            List<BoundaryExample> earlier, List<BoundaryExample> later, double bound) {
+        List<BoundaryExample> nearest = new ArrayList<>();
         for (boolean kept : new boolean[] {true, false}) {
             Stream.concat(earlier.stream(), later.stream())
                     .filter(near -> near.kept() == kept)

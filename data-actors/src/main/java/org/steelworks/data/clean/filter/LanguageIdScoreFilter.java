@@ -50,7 +50,9 @@ public final class LanguageIdScoreFilter extends RangeFilter {
                 byScore.keep() && !wrongLanguage,
                 byScore.statistic(),
                 byScore.value(),
-                wrongLanguage ? "lang " + language.name() + " is not " + String.join(" or ", languages) : byScore.reason(),
+                wrongLanguage
+                        ? "lang " + language.name() + " is not " + String.join(" or ", languages)
+                        : byScore.reason(),
                 Map.of("lang", language.name()));
     }
 

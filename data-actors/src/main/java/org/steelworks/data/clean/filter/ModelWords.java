@@ -3,7 +3,7 @@ package org.steelworks.data.clean.filter;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.steelworks.data.clean.WordSplit;
+import org.steelworks.data.clean.WordSplitter;
 import org.steelworks.text.PythonText;
 import org.steelworks.text.SpecialCharacters;
 
@@ -15,7 +15,7 @@ final class ModelWords {
     private ModelWords() {}
 
     /** How many words have a character that is not special. */
-    static int count(WordSplit split, String text) {
+    static int count(WordSplitter split, String text) {
         int[] count = {0};
         split.forEachWord(text, word -> {
             if (!PythonText.strip(word, SpecialCharacters.ALL).isEmpty()) {
@@ -26,7 +26,7 @@ final class ModelWords {
     }
 
     /** Returns the IDs of the lowercased words in order. Equal words have equal IDs. */
-    static int[] wordIds(WordSplit split, String text) {
+    static int[] wordIds(WordSplitter split, String text) {
         Map<String, Integer> numbers = new HashMap<>();
         IntStream.Builder words = IntStream.builder();
         split.forEachWord(text, word -> {

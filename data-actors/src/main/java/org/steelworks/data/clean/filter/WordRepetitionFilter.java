@@ -2,7 +2,7 @@ package org.steelworks.data.clean.filter;
 
 import java.util.function.Function;
 import org.steelworks.data.clean.StatisticRange;
-import org.steelworks.data.clean.WordSplit;
+import org.steelworks.data.clean.WordSplitter;
 
 /** Keeps texts by the share of their word n-grams that occur twice or more ({@code word_rep_ratio}); fewer than n words have 0. */
 public final class WordRepetitionFilter extends RangeFilter {
@@ -21,7 +21,7 @@ public final class WordRepetitionFilter extends RangeFilter {
     }
 
     /** Splits words with the given tokenizer. */
-    public WordRepetitionFilter(WordSplit split, int repLen, double minRatio, double maxRatio) {
+    public WordRepetitionFilter(WordSplitter split, int repLen, double minRatio, double maxRatio) {
         this(repLen, minRatio, maxRatio, text -> ModelWords.wordIds(split, text));
     }
 

@@ -2,7 +2,7 @@ package org.steelworks.data.clean.filter;
 
 import java.util.function.ToIntFunction;
 import org.steelworks.data.clean.StatisticRange;
-import org.steelworks.data.clean.WordSplit;
+import org.steelworks.data.clean.WordSplitter;
 
 /** Keeps texts by their number of words ({@code num_words}). */
 public final class WordsNumFilter extends RangeFilter {
@@ -16,7 +16,7 @@ public final class WordsNumFilter extends RangeFilter {
     }
 
     /** Splits words with the given tokenizer. Both bounds are inclusive. */
-    public WordsNumFilter(WordSplit split, long minNum, long maxNum) {
+    public WordsNumFilter(WordSplitter split, long minNum, long maxNum) {
         this(minNum, maxNum, text -> ModelWords.count(split, text));
     }
 

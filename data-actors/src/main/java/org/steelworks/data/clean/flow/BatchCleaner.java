@@ -61,7 +61,7 @@ final class BatchCleaner {
     }
 
     CleanedBatch clean(LineBatch batch) {
-        Work builder = new Work();
+        BatchBuilder builder = new BatchBuilder();
         for (RawLine line : batch.lines()) {
             RawRecord record = parser.parse(line, field -> builder.leftOut.merge(field, 1L, Long::sum));
             if (record instanceof RawRecord.Text text) {
@@ -82,7 +82,7 @@ final class BatchCleaner {
         return builder.result(batch);
     }
 
-    private void cleanGuarded(Work builder, RawLine line, Document document) {
+    private void cleanGuarded(BatchBuilder builder, RawLine line, Document document) {
         OperatorRecipe.Outcome outcome;
         long hash = traceHash.of(document.index());
         boolean traced = traces && sample.isCandidate(hash);
@@ -100,7 +100,7 @@ final class BatchCleaner {
     }
 
     /** Accumulates the result of one batch. */
-    private final class Work {
+    private final class BatchBuilder {
         private final MeasuredRecipe measured = new MeasuredRecipe(recipe, nanoClock);
         private final EvidenceCollector evidence = new EvidenceCollector(recipe);
         private final CharBuilder documents = new CharBuilder(0);

@@ -24,16 +24,16 @@ final class Deduplication implements Closeable {
     private final Map<Integer, UnitTally> tallies;
     private final Map<List<Deduplicator>, Group> groups = new LinkedHashMap<>();
     /** The deduplicated units by unit number. Queried for every document. */
-    private final Map<Integer, Compared> members = new HashMap<>();
+    private final Map<Integer, GroupMember> members = new HashMap<>();
 
     /** Locates a document by its index among the unit's documents that reached the deduplicators. */
-    record Place(Unit unit, long document) {}
+    record Location(Unit unit, long document) {}
 
     /** A dropped document and the one kept instead. */
-    record Pair(Place dropped, Place kept) {}
+    record Pair(Location dropped, Location kept) {}
 
     /** A unit's group, and the index of the unit's first document in that group. */
-    private record Compared(Group group, long firstDocument) {
+    private record GroupMember(Group group, long firstDocument) {
         int deduplicatorNumber(long document) {
             return group.found.droppedBy(firstDocument + document);
         }
@@ -54,7 +54,7 @@ final class Deduplication implements Closeable {
                 for (SearchGroup.Member member : units.members()) {
                     members.put(
                             member.unit(),
-                            new Compared(
+                            new GroupMember(
                                     group,
                                     member.end() - tallies.get(member.unit()).kept()));
                 }
@@ -65,9 +65,9 @@ final class Deduplication implements Closeable {
         }
     }
 
-    private Place locate(Group group, long document) {
+    private Location locate(Group group, long document) {
         int unit = group.units.member(document).unit();
-        return new Place(plan.units().get(unit), document - members.get(unit).firstDocument);
+        return new Location(plan.units().get(unit), document - members.get(unit).firstDocument);
     }
 
     private Path signatureFile(Unit unit) {
@@ -99,12 +99,16 @@ final class Deduplication implements Closeable {
         int deduplicator = deduplicatorNumber(unit, document);
         return deduplicator == 0
                 ? null
-                : members.get(unit.number()).group.deduplicators.get(deduplicator - 1).name();
+                : members.get(unit.number())
+                        .group
+                        .deduplicators
+                        .get(deduplicator - 1)
+                        .name();
     }
 
     /** Returns the 1-based number of the deduplicator that drops the document, or 0 if it is kept. */
     int deduplicatorNumber(Unit unit, long document) {
-        Compared member = members.get(unit.number());
+        GroupMember member = members.get(unit.number());
         return member == null ? 0 : member.deduplicatorNumber(document);
     }
 
@@ -116,7 +120,7 @@ final class Deduplication implements Closeable {
     /** Returns the unit's counts after deduplication. */
     UnitTally tally(Unit unit) {
         UnitTally before = tallies.get(unit.number());
-        Compared member = members.get(unit.number());
+        GroupMember member = members.get(unit.number());
         if (member == null) {
             return before;
         }
@@ -132,7 +136,9 @@ final class Deduplication implements Closeable {
         int first = operators.size() - dropped.length;
         for (int i = 0; i < dropped.length && first >= 0; i++) {
             OperatorTally beforeSearch = operators.get(first + i);
-            operators.set(first + i, new OperatorTally(beforeSearch.name(), remaining, remaining - dropped[i], 0, beforeSearch.nanos()));
+            operators.set(
+                    first + i,
+                    new OperatorTally(beforeSearch.name(), remaining, remaining - dropped[i], 0, beforeSearch.nanos()));
             remaining -= dropped[i];
         }
         return before.with(remaining, operators);

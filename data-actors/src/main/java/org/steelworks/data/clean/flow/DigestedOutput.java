@@ -74,7 +74,8 @@ final class DigestedOutput extends FilterOutputStream {
             freeSlots.acquire();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while " + MAX_PENDING_CHUNKS + " chunks waited to be digested");
+            throw new InterruptedIOException(
+                    "interrupted while " + MAX_PENDING_CHUNKS + " chunks waited to be digested");
         }
         digested = digested.thenRunAsync(() -> sha256.update(full, 0, length), digester);
         var unused = digested.whenComplete((done, failure) -> freeSlots.release());

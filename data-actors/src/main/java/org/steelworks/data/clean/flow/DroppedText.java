@@ -76,8 +76,12 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
                 } else if (operatorEvidence.droppedBytes() > 0) {
                     DropExample first = operatorEvidence.examples().get(0);
                     String place = place(first.source(), first.index());
-                    Cause cause =
-                            new Cause(name, operatorEvidence.droppedBytes(), place, line(first.before()), operatorEvidence.firstDroppedBy());
+                    Cause cause = new Cause(
+                            name,
+                            operatorEvidence.droppedBytes(),
+                            place,
+                            line(first.before()),
+                            operatorEvidence.firstDroppedBy());
                     causes.merge(name, cause, Cause::plus);
                 }
             }

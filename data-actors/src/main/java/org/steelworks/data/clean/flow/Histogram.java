@@ -69,7 +69,8 @@ final class Histogram {
         bound(range.min(), page);
         bound(range.max(), page);
         page.add(
-                "<text x='%d' y='%d'>%s</text></svg>", LEFT, TOP + HEIGHT + BOTTOM - 8, Html.escaped(range.statistic()));
+                "<text x='%d' y='%d'>%s</text></svg>",
+                LEFT, TOP + HEIGHT + BOTTOM - 8, Html.escaped(range.statistic()));
     }
 
     private void bar(int bin, long count, long maxCount, Html page) {

@@ -11,11 +11,11 @@ import java.util.function.Consumer;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.input.DatasetFolder;
+import org.steelworks.data.read.input.DetectedEncodings;
 import org.steelworks.data.read.input.FolderFiles;
 import org.steelworks.data.read.input.FormatScan;
 import org.steelworks.data.read.input.NameRule;
-import org.steelworks.data.read.input.PassedOver;
-import org.steelworks.data.read.input.ReadAs;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.unit.InputFile;
 import org.steelworks.text.encoding.Encoding;
@@ -37,7 +37,15 @@ record InputScan(List<InputFile> files, List<String> notes) {
         List<String> notes = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
             int before = files.size();
-            Scan scan = new Scan(set, sets.get(set), rules, maxRecordBytes, files, new PassedOver(), new ReadAs(), onOpen);
+            Scan scan = new Scan(
+                    set,
+                    sets.get(set),
+                    rules,
+                    maxRecordBytes,
+                    files,
+                    new SkippedFiles(),
+                    new DetectedEncodings(),
+                    onOpen);
             sets.get(set).paths().forEach(scan::root);
             if (files.size() == before) {
                 throw noInputFailure(sets.get(set), rules, scan.skipped.summarize());
@@ -65,8 +73,8 @@ record InputScan(List<InputFile> files, List<String> notes) {
             ReadingRules rules,
             int maxRecordBytes,
             List<InputFile> files,
-            PassedOver skipped,
-            ReadAs readAs,
+            SkippedFiles skipped,
+            DetectedEncodings readAs,
             Consumer<Path> onOpen) {
         void root(Path root) {
             onOpen.accept(root);
@@ -97,9 +105,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
             List<Path> all = FolderFiles.of(root, NameRule.of(inputs.format(), rules), skipped);
             boolean ordinary =
                     List.of(RawFormat.AUTO, RawFormat.JSONL, RawFormat.RECORDS).contains(inputs.format());
-            return ordinary && rules == ReadingRules.CORRECTED
-                    ? DatasetFolder.withoutHeldOut(root, all, skipped)
-                    : all;
+            return ordinary && rules == ReadingRules.CORRECTED ? DatasetFolder.withoutHeldOut(root, all, skipped) : all;
         }
 
         private void file(Path root, Path path) throws IOException, FormatScan.NotRead {
@@ -115,7 +121,8 @@ record InputScan(List<InputFile> files, List<String> notes) {
                 throw new AccessDeniedException(path.toString());
             }
             FormatScan scan = new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes);
-            FormatScan.Found found = inputs.format() == RawFormat.AUTO ? scan.found() : withExplicitFormat(source, path);
+            FormatScan.Detection found =
+                    inputs.format() == RawFormat.AUTO ? scan.found() : withExplicitFormat(source, path);
             scan.notes(found).forEach(note -> skipped.addPart(path, note));
             if (inputs.texts().encoding() == null) {
                 readAs.add(source, found.encoding());
@@ -125,14 +132,15 @@ record InputScan(List<InputFile> files, List<String> notes) {
                     set, source, path, bytes, modifiedMs, found.format(), found.container(), found.encoding()));
         }
 
-        private FormatScan.Found withExplicitFormat(String source, Path path) throws IOException, FormatScan.NotRead {
+        private FormatScan.Detection withExplicitFormat(String source, Path path)
+                throws IOException, FormatScan.NotRead {
             if (inputs.format() == RawFormat.PAGE) {
                 return new FormatScan(source, path, inputs.textField(), inputs.texts(), maxRecordBytes).ofPage();
             }
             Encoding encoding = inputs.texts().encoding() == null
                     ? Encoding.UTF_8
                     : inputs.texts().encoding();
-            return new FormatScan.Found(
+            return new FormatScan.Detection(
                     inputs.format(), Container.of(source, path, inputs.format(), encoding, rules), encoding);
         }
     }

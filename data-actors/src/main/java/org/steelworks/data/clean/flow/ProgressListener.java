@@ -35,7 +35,7 @@ public interface ProgressListener {
     }
 
     /** Receives events about data nodes and their units. Never called for in-process runs. */
-    default void node(NodeNews event) {}
+    default void node(NodeEvent event) {}
 
     /**
      * An event about a data node.
@@ -43,10 +43,10 @@ public interface ProgressListener {
      * @param node the node's address
      * @param reason a one-sentence description
      */
-    record NodeNews(What type, String node, Reason reason) {}
+    record NodeEvent(EventType type, String node, Reason reason) {}
 
     /** The type of a node event. */
-    enum What {
+    enum EventType {
         JOINED,
         REFUSED,
         LOST,

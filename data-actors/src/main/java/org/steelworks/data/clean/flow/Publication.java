@@ -82,7 +82,7 @@ public final class Publication {
         DocumentFile.Position[] written =
                 new DocumentFile.Position[plan.spec().sets().size()];
         AtomicInteger next = new AtomicInteger();
-        Beside.Work<Void> writer = () -> {
+        BackgroundTask.Work<Void> writer = () -> {
             try {
                 for (int set = next.getAndIncrement(); set < written.length; set = next.getAndIncrement()) {
                     written[set] =
@@ -94,11 +94,11 @@ public final class Publication {
                 next.set(written.length);
             }
         };
-        List<Beside<Void>> writers = Stream.generate(() -> Beside.start("prepare-write", writer))
+        List<BackgroundTask<Void>> writers = Stream.generate(() -> BackgroundTask.start("prepare-write", writer))
                 .limit(Math.min(MAX_WRITERS, Math.min(threads, written.length)))
                 .toList();
-        writers.forEach(Beside::close);
-        for (Beside<Void> ended : writers) {
+        writers.forEach(BackgroundTask::close);
+        for (BackgroundTask<Void> ended : writers) {
             ended.get();
         }
         return List.of(written);
@@ -130,15 +130,15 @@ public final class Publication {
         if (stored.isPresent()) {
             return stored.get();
         }
-        try (Beside<List<Evidence>> evidence =
-                Beside.start("prepare-evidence", () -> SetEvidence.ofSets(plan, folder, tallies))) {
+        try (BackgroundTask<List<Evidence>> evidence =
+                BackgroundTask.start("prepare-evidence", () -> SetEvidence.ofSets(plan, folder, tallies))) {
             Summary summary = summarize(evidence, duplicates, lines);
             file.write(summary, store);
             return summary;
         }
     }
 
-    private Summary summarize(Beside<List<Evidence>> evidence, Deduplication duplicates, UnitLines lines)
+    private Summary summarize(BackgroundTask<List<Evidence>> evidence, Deduplication duplicates, UnitLines lines)
             throws IOException {
         List<PrepareReport.Output> outputs = new ArrayList<>();
         outputs.add(files.write("quarantine.jsonl", lines::quarantine));
@@ -158,7 +158,7 @@ public final class Publication {
         }
         UnitTally total = total(finalTallies);
         List<PrepareReport.Cause> quarantine = QuarantineCauses.of(plan, folder);
-        String html = ReportPage.of(parts, new ReportPage.Whole(total, quarantine, plan.notes()));
+        String html = ReportPage.of(parts, new ReportPage.Totals(total, quarantine, plan.notes()));
         outputs.add(files.write("report.html", out -> out.write(html.getBytes(StandardCharsets.UTF_8))));
         return new Summary(reports, total, quarantine, evidence.get(), outputs);
     }

@@ -13,10 +13,10 @@ import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.StatisticRange;
+import org.steelworks.data.clean.evidence.BoundaryExample;
 import org.steelworks.data.clean.evidence.DropExample;
 import org.steelworks.data.clean.evidence.DuplicatePair;
 import org.steelworks.data.clean.evidence.Evidence;
-import org.steelworks.data.clean.evidence.Near;
 import org.steelworks.data.clean.evidence.OperatorEvidence;
 import org.steelworks.data.read.unit.OperatorTally;
 import org.steelworks.data.read.unit.UnitTally;
@@ -35,17 +35,17 @@ final class ReportPage {
      *
      * @param notes notes on the input files, one sentence each
      */
-    record Whole(UnitTally total, List<PrepareReport.Cause> quarantine, List<String> notes) {}
+    record Totals(UnitTally total, List<PrepareReport.Cause> quarantine, List<String> notes) {}
 
     private ReportPage() {}
 
-    static String of(List<Part> parts, Whole whole) {
+    static String of(List<Part> parts, Totals whole) {
         ReportPage report = new ReportPage();
         report.write(parts, whole);
         return report.page.toString();
     }
 
-    private void write(List<Part> parts, Whole whole) {
+    private void write(List<Part> parts, Totals whole) {
         page.add("<!doctype html><html lang=en><meta charset=utf-8>");
         page.add("<meta name=viewport content='width=device-width,initial-scale=1'>");
         page.add("<title>Cleaning report</title><style>");
@@ -103,7 +103,7 @@ final class ReportPage {
         return String.format(Locale.ROOT, "%.1f %%", 100.0 * part / whole);
     }
 
-    private void writeInputProblems(Whole whole) {
+    private void writeInputProblems(Totals whole) {
         if (!whole.notes().isEmpty()) {
             page.add("<h2>Files</h2><ul>");
             whole.notes().forEach(note -> page.add("<li>" + Html.escaped(note)));
@@ -174,7 +174,8 @@ final class ReportPage {
         page.add("<h3>" + operator.name() + "</h3>");
         if (operator instanceof Filter filter && !evidence.bins().isEmpty()) {
             StatisticRange range = filter.range();
-            page.add("<p class=muted>Keeps documents whose " + range.statistic() + " is " + describeRange(range) + ".</p>");
+            page.add("<p class=muted>Keeps documents whose " + range.statistic() + " is " + describeRange(range)
+                    + ".</p>");
             Histogram.draw(evidence.bins(), range, page);
             labels(evidence.labels());
             near("around " + range.minName() + " " + Histogram.number(range.min()), evidence.low());
@@ -211,8 +212,9 @@ final class ReportPage {
     }
 
     private static String side(String label, DuplicatePair.Side side, String mark) {
-        return "<div class=muted>" + label + ": " + Html.escaped(side.set()) + ", " + location(side.source(), side.index())
-                + "</div><pre" + mark + ">" + Html.escaped(side.text()) + "</pre>";
+        return "<div class=muted>" + label + ": " + Html.escaped(side.set()) + ", "
+                + location(side.source(), side.index()) + "</div><pre" + mark + ">" + Html.escaped(side.text())
+                + "</pre>";
     }
 
     /** Lists a filter's most frequent labels. */
@@ -243,15 +245,16 @@ final class ReportPage {
         }
     }
 
-    private void near(String title, List<Near> texts) {
+    private void near(String title, List<BoundaryExample> texts) {
         if (texts.isEmpty()) {
             return;
         }
         page.add("<details><summary>texts " + title + "</summary>");
-        for (Near text : texts) {
+        for (BoundaryExample text : texts) {
             page.add("<div class=example><div class=muted>" + Histogram.number(text.value()) + ", "
                     + (text.kept() ? "kept" : "<span class=gone>dropped</span>") + "; "
-                    + location(text.source(), text.index()) + "</div><pre>" + Html.escaped(text.text()) + "</pre></div>");
+                    + location(text.source(), text.index()) + "</div><pre>" + Html.escaped(text.text())
+                    + "</pre></div>");
         }
         page.add("</details>");
     }

@@ -56,7 +56,7 @@ final class SetEvidence {
     /** Returns a set's first duplicate pairs, in one list per deduplicator. */
     List<List<DuplicatePair>> duplicates(int set) throws IOException {
         List<List<Deduplication.Pair>> all = duplicates.pairs(set);
-        Map<Deduplication.Place, DuplicatePair.Side> excerpts = excerpts(all);
+        Map<Deduplication.Location, DuplicatePair.Side> excerpts = excerpts(all);
         List<List<DuplicatePair>> pairs = new ArrayList<>();
         for (List<Deduplication.Pair> group : all) {
             pairs.add(group.stream()
@@ -66,25 +66,25 @@ final class SetEvidence {
         return pairs;
     }
 
-    private Map<Deduplication.Place, DuplicatePair.Side> excerpts(List<List<Deduplication.Pair>> pairs)
+    private Map<Deduplication.Location, DuplicatePair.Side> excerpts(List<List<Deduplication.Pair>> pairs)
             throws IOException {
         Map<Unit, Set<Long>> wanted = new HashMap<>();
         for (List<Deduplication.Pair> group : pairs) {
             for (Deduplication.Pair pair : group) {
-                for (Deduplication.Place location : List.of(pair.dropped(), pair.kept())) {
+                for (Deduplication.Location location : List.of(pair.dropped(), pair.kept())) {
                     wanted.computeIfAbsent(location.unit(), unit -> new TreeSet<>())
                             .add(location.document());
                 }
             }
         }
-        Map<Deduplication.Place, DuplicatePair.Side> excerpts = new HashMap<>();
+        Map<Deduplication.Location, DuplicatePair.Side> excerpts = new HashMap<>();
         for (Map.Entry<Unit, Set<Long>> unit : wanted.entrySet()) {
             readExcerpts(unit.getKey(), unit.getValue(), excerpts);
         }
         return excerpts;
     }
 
-    private void readExcerpts(Unit unit, Set<Long> documents, Map<Deduplication.Place, DuplicatePair.Side> excerpts)
+    private void readExcerpts(Unit unit, Set<Long> documents, Map<Deduplication.Location, DuplicatePair.Side> excerpts)
             throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(
                         folder.part(unit.number(), UnitFolder.Part.DOCUMENTS), StandardCharsets.UTF_8);
@@ -99,7 +99,7 @@ final class SetEvidence {
                 line++;
                 long index = starts.of(unit) + signatures.nextIndex();
                 excerpts.put(
-                        new Deduplication.Place(unit, document),
+                        new Deduplication.Location(unit, document),
                         DuplicatePair.Side.of(plan.set(unit).name(), unit.file().source(), index, text));
             }
         }

@@ -43,7 +43,8 @@ final class UnitLines {
     }
 
     /** Copies the lines of the kept documents. Consecutive ones are copied in a single write. */
-    private void copyWithoutDuplicates(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
+    private void copyWithoutDuplicates(Unit unit, OutputStream out, Map<String, Long> duplicateBytes)
+            throws IOException {
         byte[] bytes = new byte[COPY_BYTES];
         try (InputStream in = Files.newInputStream(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS))) {
             long document = 0;

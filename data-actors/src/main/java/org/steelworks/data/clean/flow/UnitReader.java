@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.steelworks.data.read.OpenRecords;
 import org.steelworks.data.read.record.RawLine;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.InputFile;
@@ -38,7 +38,7 @@ final class UnitReader implements Closeable {
             throw new IOException(file.path() + " has changed since cleaning began, from " + file.bytes() + " to "
                     + Files.size(file.path()) + " bytes; do not modify inputs during the job, and start it again");
         }
-        Reading reading = new Reading(unit.start(), unit.end(), spec.longestLine(), spec.rules())
+        ReadOptions reading = new ReadOptions(unit.start(), unit.end(), spec.longestLine(), spec.rules())
                 .withEncoding(file.encoding())
                 .withMaxChars(maxDocumentChars);
         return new UnitReader(OpenRecords.open(

@@ -64,7 +64,8 @@ final class ModelFolders {
         }
         StringBuilder message = new StringBuilder("needs ").append(description).append(", and there is no file ");
         for (int i = 0; i < candidates.size(); i++) {
-            message.append(i == 0 ? "" : i + 1 == candidates.size() ? " or " : ", ").append(candidates.get(i));
+            message.append(i == 0 ? "" : i + 1 == candidates.size() ? " or " : ", ")
+                    .append(candidates.get(i));
         }
         throw new IllegalArgumentException(message.append("; put it there, or name it with ")
                 .append(parameter)

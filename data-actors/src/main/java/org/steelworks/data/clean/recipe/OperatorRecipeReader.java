@@ -152,7 +152,7 @@ public final class OperatorRecipeReader {
         ModelStamps stamps = new ModelStamps();
         List<Operator> operators = operators(file, process, stamps);
         try {
-            List<ReadModel> models = stamps.read();
+            List<LoadedModelFile> models = stamps.read();
             return new RecipeFile(
                     new OperatorRecipe(recipeName(file), operators, List.copyOf(models)),
                     unused,

@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.data.clean.Likeness;
 import org.steelworks.data.clean.Operator;
-import org.steelworks.data.clean.WordSplit;
-import org.steelworks.data.clean.dedup.Comparison;
+import org.steelworks.data.clean.WordSplitter;
 import org.steelworks.data.clean.dedup.ExactDeduplicator;
 import org.steelworks.data.clean.dedup.JaccardDeduplicator;
 import org.steelworks.data.clean.dedup.MinHashBands;
 import org.steelworks.data.clean.dedup.MinHashDeduplicator;
 import org.steelworks.data.clean.dedup.SimHashDeduplicator;
+import org.steelworks.data.clean.dedup.TextNormalizer;
 import org.steelworks.data.clean.filter.AlphabeticTokenFilter;
 import org.steelworks.data.clean.filter.AlphanumericFilter;
 import org.steelworks.data.clean.filter.AverageLineLengthFilter;
@@ -145,7 +145,7 @@ public final class OperatorRegistry {
                                 a.text("tokenization"),
                                 a.getInt("window_size"),
                                 a.getBoolean("last_shingle"),
-                                new Comparison(a.getBoolean("lowercase"), a.getStringOrEmpty("ignore_pattern")),
+                                new TextNormalizer(a.getBoolean("lowercase"), a.getStringOrEmpty("ignore_pattern")),
                                 new Likeness.Near(a.getInt("num_blocks"), a.getInt("hamming_distance")))),
                 new OperatorEntry(
                         MinHashDeduplicator.NAME,
@@ -200,14 +200,14 @@ public final class OperatorRegistry {
                 arguments.text("tokenization"),
                 pieces(arguments),
                 arguments.getInt("window_size"),
-                new Comparison(arguments.getBoolean("lowercase"), arguments.getStringOrEmpty("ignore_pattern")),
+                new TextNormalizer(arguments.getBoolean("lowercase"), arguments.getStringOrEmpty("ignore_pattern")),
                 arguments.isNull("num_bands") || arguments.isNull("num_rows_per_band")
                         ? MinHashBands.forThreshold(permutations, arguments.getDouble("jaccard_threshold"))
                         : new MinHashBands(
                                 permutations, arguments.getInt("num_bands"), arguments.getInt("num_rows_per_band")));
     }
 
-    private static WordSplit pieces(Arguments arguments) {
+    private static WordSplitter pieces(Arguments arguments) {
         boolean wanted = arguments.text("tokenization").equals(MinHashDeduplicator.PIECES);
         if (wanted && arguments.getStringOrEmpty("tokenizer_model").isEmpty()) {
             throw new IllegalArgumentException(

@@ -12,9 +12,9 @@ import org.steelworks.core.digest.DigestStream;
 final class RecipeDigest {
     private RecipeDigest() {}
 
-    static String of(String yaml, List<ReadModel> models) {
+    static String of(String yaml, List<LoadedModelFile> models) {
         DigestStream digest = new DigestStream().put(ByteBuffer.wrap(yaml.getBytes(StandardCharsets.UTF_8)));
-        for (ReadModel model : models) {
+        for (LoadedModelFile model : models) {
             String description = model.bytes() + ":" + model.digest().hex();
             digest.put(ByteBuffer.wrap(description.getBytes(StandardCharsets.UTF_8)));
         }

@@ -14,6 +14,7 @@ import org.steelworks.data.read.record.RawRecord;
 record AnswerReader(String question, String answer) implements RawReader {
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
-        return ExampleLine.instruction(Conversation.requiredText(record, question), Conversation.requiredText(record, answer));
+        return ExampleLine.instruction(
+                Conversation.requiredText(record, question), Conversation.requiredText(record, answer));
     }
 }

@@ -7,8 +7,9 @@ import org.steelworks.data.read.record.RawRecord;
 
 /** Converts OpenBookQA to reinforcement learning prompts. */
 final class BookPromptReader implements RawReader {
-    private static final String INSTRUCTION = "Please think step by step about each option of the following multiple-choice"
-            + " question, and then provide the final answer.\n\nMultiple-choice question:\n";
+    private static final String INSTRUCTION =
+            "Please think step by step about each option of the following multiple-choice"
+                    + " question, and then provide the final answer.\n\nMultiple-choice question:\n";
 
     @Override
     public RawRecord read(JsonNode record) throws MalformedRecord {
@@ -17,6 +18,9 @@ final class BookPromptReader implements RawReader {
             return new RawRecord.Skipped("not four options");
         }
         return ExampleLine.prompt(
-                "openbookqa", INSTRUCTION + question.question() + "\n" + question.lines(), question.letter(), question.options());
+                "openbookqa",
+                INSTRUCTION + question.question() + "\n" + question.lines(),
+                question.letter(),
+                question.options());
     }
 }

@@ -21,7 +21,9 @@ record ChoiceQuestion(String question, List<String> options, int answer) {
         String stem = record.has("question_stem") ? "question_stem" : "question";
         JsonNode questionNode = Fields.required(record, stem);
         JsonNode choices = Fields.required(questionNode.isObject() ? questionNode : record, "choices");
-        String question = questionNode.isObject() ? Conversation.requiredText(questionNode, "stem") : Conversation.requiredText(record, stem);
+        String question = questionNode.isObject()
+                ? Conversation.requiredText(questionNode, "stem")
+                : Conversation.requiredText(record, stem);
         List<String> labels = new ArrayList<>();
         List<String> options = new ArrayList<>();
         if (choices.isArray()) {

@@ -35,7 +35,7 @@ enum Draw {
      * @param from the first index
      * @param to the end index, exclusive
      */
-    record Read(String name, int from, int to) {}
+    record SplitRange(String name, int from, int to) {}
 
     /**
      * An output file.
@@ -48,7 +48,7 @@ enum Draw {
     record Part(String ending, String split, int first, int[] examples) {}
 
     /** Distributes the examples over the output files. */
-    List<Part> parts(List<Read> ranges) {
+    List<Part> parts(List<SplitRange> ranges) {
         int total = ranges.isEmpty() ? 0 : ranges.get(ranges.size() - 1).to();
         return switch (this) {
             case ALL -> List.of(new Part("", "", 0, range(0, total)));
@@ -68,7 +68,8 @@ enum Draw {
     }
 
     private static List<Part> shuffled(int total) {
-        List<Integer> indexes = new ArrayList<>(IntStream.range(0, total).boxed().toList());
+        List<Integer> indexes =
+                new ArrayList<>(IntStream.range(0, total).boxed().toList());
         new PythonRandom(SHUFFLE_SEED).shuffle(indexes);
         int[] order = indexes.stream().mapToInt(Integer::intValue).toArray();
         return List.of(

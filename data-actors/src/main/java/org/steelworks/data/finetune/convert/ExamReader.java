@@ -25,7 +25,8 @@ record ExamReader(boolean reasoning) implements RawReader {
         String question = ExamQuestion.of(record).text();
         String answer = Fields.text(record, "std_ans");
         String detail = Fields.text(record, "answer_detail");
-        boolean explained = reasoning && !answer.isEmpty() && detail.codePointCount(0, detail.length()) >= MIN_EXPLANATION_CHARS;
+        boolean explained =
+                reasoning && !answer.isEmpty() && detail.codePointCount(0, detail.length()) >= MIN_EXPLANATION_CHARS;
         String output = explained ? reasons(detail) + "答案为" + answer : answer + "。" + detail;
         if (output.contains(OMITTED)) {
             return new RawRecord.Skipped("the answer says " + OMITTED + ", omitted");

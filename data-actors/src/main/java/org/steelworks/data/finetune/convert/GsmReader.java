@@ -29,7 +29,10 @@ record GsmReader(boolean prompts) implements RawReader {
         }
         return prompts
                 ? ExampleLine.prompt(
-                        "openai/gsm8k", question + " " + INSTRUCTION, number.group(1).replace(",", ""), List.of())
+                        "openai/gsm8k",
+                        question + " " + INSTRUCTION,
+                        number.group(1).replace(",", ""),
+                        List.of())
                 : ExampleLine.instruction(INSTRUCTION + question, answer);
     }
 }

@@ -20,7 +20,7 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
 import org.steelworks.data.read.record.RawRecord;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.RecordSource;
@@ -38,9 +38,9 @@ public final class TuningConversion {
     private final Listener listener;
     private final RawParser parser;
     private final Spool spool;
-    private final SetAside rejects;
+    private final QuarantineWriter rejects;
     private final Map<String, Long> skipped = new TreeMap<>();
-    private final List<Draw.Read> read = new ArrayList<>();
+    private final List<Draw.SplitRange> read = new ArrayList<>();
     private String lastExample;
     private long records;
 
@@ -62,7 +62,8 @@ public final class TuningConversion {
         void progress(long bytesDone, long bytesTotal, long records, long examples);
     }
 
-    private TuningConversion(Request request, RawParser parser, Listener listener, Spool spool, SetAside rejects) {
+    private TuningConversion(
+            Request request, RawParser parser, Listener listener, Spool spool, QuarantineWriter rejects) {
         this.request = request;
         this.parser = parser;
         this.listener = listener;
@@ -82,11 +83,12 @@ public final class TuningConversion {
         Path out = Files.createDirectories(request.out());
         files.requireOutside(out);
         String name = request.set().file();
-        RawParser parser = new RecordParser(request.set().reader(request.rules(), tokenCounter), ReadingRules.CORRECTED);
+        RawParser parser =
+                new RecordParser(request.set().reader(request.rules(), tokenCounter), ReadingRules.CORRECTED);
         Path quarantine = out.resolve(name + ".quarantine.jsonl");
         Path quarantined = out.resolve(name + ".quarantine.aside");
         try (Spool spool = new Spool(out.resolve(name + ".spool"));
-                SetAside rejects = new SetAside(name, quarantined)) {
+                QuarantineWriter rejects = new QuarantineWriter(name, quarantined)) {
             TuningConversion conversion = new TuningConversion(request, parser, listener, spool, rejects);
             conversion.read(files);
             rejects.flush();
@@ -111,7 +113,7 @@ public final class TuningConversion {
             if (before >= 0 && read.get(before).name().equals(source.split())) {
                 from = read.remove(before).from();
             }
-            read.add(new Draw.Read(source.split(), from, spool.size()));
+            read.add(new Draw.SplitRange(source.split(), from, spool.size()));
         }
         spool.flush();
     }
@@ -119,7 +121,7 @@ public final class TuningConversion {
     private void read(TuningFiles.Source source, long done, long total) throws IOException {
         Container container = Container.of(
                 source.name(), source.path(), RawFormat.RECORDS, request.encoding(), ReadingRules.CORRECTED);
-        Reading whole = Reading.whole(PrepareSpec.DEFAULT_MAX_LINE_BYTES, ReadingRules.CORRECTED)
+        ReadOptions whole = ReadOptions.whole(PrepareSpec.DEFAULT_MAX_LINE_BYTES, ReadingRules.CORRECTED)
                 .withEncoding(request.encoding());
         OpenRecords open = OpenRecords.open(
                 source.path(), source.name(), container, request.set().columns(), whole);
@@ -151,11 +153,11 @@ public final class TuningConversion {
         if (spool.size() == 0) {
             throw noExamplesFailure();
         }
-        List<TuningReport.Written> files = new ArrayList<>();
+        List<TuningReport.OutputFile> files = new ArrayList<>();
         for (Draw.Part part : request.set().sampling(request.rules()).parts(read)) {
             String name = request.set().file() + part.ending() + ".jsonl";
             write(part, name);
-            files.add(new TuningReport.Written(name, part.examples().length));
+            files.add(new TuningReport.OutputFile(name, part.examples().length));
         }
         return new TuningReport(records, spool.size(), files, skipped, rejects.count(), rejects.causes(), notes);
     }

@@ -8,7 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.steelworks.data.clean.flow.PrepareFailure;
 import org.steelworks.data.read.input.FolderFiles;
-import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.SkippedFiles;
 
 /**
  * The input files of a fine-tuning dataset.
@@ -28,7 +28,7 @@ record TuningFiles(List<Source> sources, List<String> notes) {
     /** @throws PrepareFailure if no file is found */
     static TuningFiles of(TuningSet set, List<Path> in) throws IOException {
         SourceOrder order = set.order();
-        PassedOver skipped = new PassedOver();
+        SkippedFiles skipped = new SkippedFiles();
         List<Source> sources = new ArrayList<>();
         for (Path root : in) {
             boolean isFolder = Files.isDirectory(root);

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 public record TuningReport(
         long records,
         long examples,
-        List<Written> files,
+        List<OutputFile> files,
         Map<String, Long> skipped,
         long quarantined,
         List<Cause> causes,
@@ -29,7 +29,7 @@ public record TuningReport(
      *
      * @param name its name in the output folder
      */
-    public record Written(String name, long examples) {}
+    public record OutputFile(String name, long examples) {}
 
     /**
      * One reason for quarantining records.

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /** Infers which columns of a table hold the prompt and the answer when their names are not the usual ones. */
 final class ColumnRule {
@@ -37,7 +37,7 @@ final class ColumnRule {
 
     private record Column(String name, double meanLength, long distinct, boolean nested, boolean counts) {
         boolean is(Pattern names) {
-            return names.matcher(PlainKeys.normalize(name)).matches();
+            return names.matcher(NormalizedKeys.normalize(name)).matches();
         }
     }
 
@@ -62,7 +62,7 @@ final class ColumnRule {
         List<Column> columns = informative(all);
         if (answer != null) {
             List<Column> others = columns.stream()
-                    .filter(column -> !PlainKeys.normalize(column.name()).equals(PlainKeys.normalize(answer)))
+                    .filter(column -> !NormalizedKeys.normalize(column.name()).equals(NormalizedKeys.normalize(answer)))
                     .toList();
             return new Roles(others.isEmpty() ? null : template(others), answer);
         }

@@ -10,7 +10,7 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /** Writes conversations as training rows, either one per row or packed. */
 final class ConversationSink implements RowSink {
-    private final SetPlace destination;
+    private final SetDestination destination;
     private final int length;
     private final RowFolder folder;
     private final RowPacker packer;
@@ -21,10 +21,11 @@ final class ConversationSink implements RowSink {
      * @param maxTokens the maximum number of tokens per example
      * @param packed whether several examples share a row
      */
-    ConversationSink(SetPlace destination, int maxTokens, boolean packed) throws IOException {
+    ConversationSink(SetDestination destination, int maxTokens, boolean packed) throws IOException {
         this.destination = destination;
         this.length = length(maxTokens);
-        this.folder = new RowFolder(destination.folder(), destination.tokenizer(), length, MarkedToken.padding(destination.pad()));
+        this.folder = new RowFolder(
+                destination.folder(), destination.tokenizer(), length, MarkedToken.padding(destination.pad()));
         this.packer = packed ? new RowPacker(maxTokens) : null;
     }
 
@@ -42,7 +43,7 @@ final class ConversationSink implements RowSink {
 
     private void add(int[] tokens, SourceFile.Source source) throws IOException {
         examples++;
-        lossTokens += ExampleCoder.countLossTokens(tokens);
+        lossTokens += ExampleEncoder.countLossTokens(tokens);
         if (packer == null) {
             write(new RowPacker.Row(tokens, List.of(source)));
             return;

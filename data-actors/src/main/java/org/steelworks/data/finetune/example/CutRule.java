@@ -12,9 +12,9 @@ final class CutRule {
     private CutRule() {}
 
     /** Returns a conversation's samples that fit, followed by the next one truncated. */
-    static List<List<CodedTurn>> samples(List<List<CodedTurn>> samples, int length, boolean lastFirst) {
+    static List<List<EncodedTurn>> samples(List<List<EncodedTurn>> samples, int length, boolean lastFirst) {
         long fitting = samples.stream()
-                .takeWhile(turns -> CodedTurn.length(turns) <= length)
+                .takeWhile(turns -> EncodedTurn.length(turns) <= length)
                 .count();
         return samples.stream()
                 .limit(fitting + 1)
@@ -28,20 +28,20 @@ final class CutRule {
      * @param length the token budget
      * @param lastFirst whether later turns have priority over earlier ones
      */
-    static List<CodedTurn> cut(List<CodedTurn> turns, int length, boolean lastFirst) {
-        List<CodedTurn> kept = new ArrayList<>();
+    static List<EncodedTurn> cut(List<EncodedTurn> turns, int length, boolean lastFirst) {
+        List<EncodedTurn> kept = new ArrayList<>();
         int budget = length;
         for (int i = 0; i < turns.size() && budget > 0; i++) {
-            CodedTurn cut = cut(turns.get(lastFirst ? turns.size() - 1 - i : i), budget);
+            EncodedTurn cut = cut(turns.get(lastFirst ? turns.size() - 1 - i : i), budget);
             kept.add(lastFirst ? 0 : i, cut);
             budget -= cut.length();
         }
         return kept;
     }
 
-    private static CodedTurn cut(CodedTurn turn, int budget) {
+    private static EncodedTurn cut(EncodedTurn turn, int budget) {
         int target = target(turn.source().length, turn.target().length, budget);
-        return new CodedTurn(
+        return new EncodedTurn(
                 prefix(turn.source(), source(turn.source().length, target, budget)),
                 prefix(turn.target(), target),
                 turn.trained());
@@ -50,12 +50,12 @@ final class CutRule {
     /**
      * Truncates a preference pair so that both sides keep the same prompt, whose length depends on the longer answer.
      */
-    static List<CodedTurn> pair(CodedTurn chosen, CodedTurn rejected, int budget) {
+    static List<EncodedTurn> pair(EncodedTurn chosen, EncodedTurn rejected, int budget) {
         int target = target(chosen.source().length, Math.max(chosen.target().length, rejected.target().length), budget);
         int[] source = prefix(chosen.source(), source(chosen.source().length, target, budget));
         return List.of(
-                new CodedTurn(source, prefix(chosen.target(), target)),
-                new CodedTurn(source, prefix(rejected.target(), target)));
+                new EncodedTurn(source, prefix(chosen.target(), target)),
+                new EncodedTurn(source, prefix(rejected.target(), target)));
     }
 
     /** Returns the number of answer tokens to keep. */

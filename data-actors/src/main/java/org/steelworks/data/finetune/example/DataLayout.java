@@ -23,7 +23,7 @@ import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadingRules;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 import org.steelworks.text.chat.Turns;
 
 /**
@@ -90,10 +90,10 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
 
     /** Questions without answers and damaged conversations are not documents. */
     private static boolean isFaulty(List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> named) {
-        boolean isQuestionColumn = Turns.QUESTIONS.contains(PlainKeys.normalize(roles.prompt()));
+        boolean isQuestionColumn = Turns.QUESTIONS.contains(NormalizedKeys.normalize(roles.prompt()));
         return named.isEmpty()
                 && ((roles.answer() == null && isQuestionColumn)
-                        || PlainKeys.of(rows.get(0)).hasAny(Turns.LISTS));
+                        || NormalizedKeys.of(rows.get(0)).hasAny(Turns.LISTS));
     }
 
     /** The files as the examples of a recipe. */

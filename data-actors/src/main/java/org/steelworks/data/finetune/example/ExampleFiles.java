@@ -12,8 +12,8 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.read.input.DatasetFolder;
-import org.steelworks.data.read.input.PassedOver;
 import org.steelworks.data.read.input.RowFile;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.Split;
 import org.steelworks.data.read.sheet.TableLayout;
 
@@ -40,7 +40,7 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
         }
         for (ExamplesSpec.Source source : usesValidationSplits(spec) ? spec.train() : List.<ExamplesSpec.Source>of()) {
             Path path = Path.of(source.path());
-            DatasetFolder folder = Files.isDirectory(path) ? DatasetFolder.of(path, new PassedOver()) : null;
+            DatasetFolder folder = Files.isDirectory(path) ? DatasetFolder.of(path, new SkippedFiles()) : null;
             if (folder != null && folder.hasValidation()) {
                 String note = path + ": its validation split is used for validation, not for training";
                 all.add(new ExampleFiles(source, folder.of(Split.VALIDATION), List.of(note)));
@@ -79,7 +79,7 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
         if (!Files.isDirectory(path)) {
             throw new NoSuchFileException(path + ": there is no such file or folder; correct the path in the recipe");
         }
-        PassedOver skipped = new PassedOver();
+        SkippedFiles skipped = new SkippedFiles();
         DatasetFolder folder = DatasetFolder.of(path, skipped);
         List<Path> files = choice.apply(folder);
         if (files.isEmpty()) {

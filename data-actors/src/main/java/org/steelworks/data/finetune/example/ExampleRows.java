@@ -88,7 +88,7 @@ public final class ExampleRows {
     /** Refuses a chat template that does not fit the tokenizer, before a model is copied or loaded. */
     public static void checkTemplate(RowsRequest request) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
-            ChatCoders.of(request, tokenizer);
+            ChatEncoders.of(request, tokenizer);
         }
     }
 
@@ -117,7 +117,7 @@ public final class ExampleRows {
         ExampleStream stream = ExampleStream.encoding(request, tokenizer, threads);
         List<ExampleFiles> trainFiles = ExampleFiles.train(spec);
         List<ExampleFiles> validationFiles = ExampleFiles.validation(spec);
-        try (SetAsideFile rejects = new SetAsideFile(out)) {
+        try (InvalidRowsFile rejects = new InvalidRowsFile(out)) {
             for (int i = 0; i < spec.train().size(); i++) {
                 ExamplesSpec.Source source = spec.train().get(i);
                 RowSink train = joined && i > 0 ? parts.get(0).sink() : sink(source, true, i);
@@ -146,7 +146,7 @@ public final class ExampleRows {
 
     private RowSink sink(ExamplesSpec.Source source, boolean isTrain, int number) throws IOException {
         String name = (isTrain ? "train-" : "validation-") + (number + 1);
-        SetPlace destination = SetPlace.of(out, name, source.weight(), request.tokenizer(), tokenizer);
+        SetDestination destination = SetDestination.of(out, name, source.weight(), request.tokenizer(), tokenizer);
         RowSink sink =
                 switch (request.objective().kind()) {
                     case DPO -> new PairSink(destination, request.sequenceLength(), reference);
@@ -161,7 +161,7 @@ public final class ExampleRows {
         return sink;
     }
 
-    private void read(ExampleStream stream, ExampleFiles files, SetAsideFile rejects, RowSink train, RowSink heldOut)
+    private void read(ExampleStream stream, ExampleFiles files, InvalidRowsFile rejects, RowSink train, RowSink heldOut)
             throws IOException {
         double share = request.examples().validationShare();
         long before = train.examples();
@@ -169,9 +169,9 @@ public final class ExampleRows {
             if (outcome instanceof Outcome.Used example) {
                 (QuestionHash.isHeldOut(example.question(), share) ? heldOut : train)
                         .add(example, new SourceFile.Source(name(files, file), example.line()));
-            } else if (outcome instanceof Outcome.SetAside row) {
+            } else if (outcome instanceof Outcome.Invalid row) {
                 if (row.isFatal()) {
-                    throw new IOException(SetAsideFile.describe(file, row));
+                    throw new IOException(InvalidRowsFile.describe(file, row));
                 }
                 rejects.add(file, row);
             }

@@ -80,7 +80,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 StandardOpenOption.DELETE_ON_CLOSE)) {
             Collected all = new Collected(layout.spec(), kind, file);
             all.read();
-            HoldOutRule.Sides sides = HoldOutRule.split(all.rows.values());
+            HoldOutRule.Splits sides = HoldOutRule.split(all.rows.values());
             all.check(sides);
             copy(file, sides.train(), folder.resolve(TRAIN));
             copy(file, sides.heldOut(), folder.resolve(HELD_OUT));
@@ -160,14 +160,14 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             Outcome outcome = reader.read(line, (example, row) -> {
                 List<FieldUse> uses = row.uses((use, text) -> true);
                 if (example.undesirable()) {
-                    return new Outcome.LeftOut(line.number(), example.format(), Outcome.Cause.UNDESIRABLE, 0, uses);
+                    return new Outcome.Skipped(line.number(), example.format(), Outcome.Cause.UNDESIRABLE, 0, uses);
                 }
                 usable.add(example);
                 return new Outcome.Used(line.number(), example.format(), List.of(), null, 0, 0, List.of(), uses);
             });
             tally.add(file.path().getFileName().toString(), file.path(), outcome);
-            if (outcome instanceof Outcome.SetAside row && firstInvalid.isEmpty()) {
-                firstInvalid = InputReport.visible(SetAsideFile.describe(file, row));
+            if (outcome instanceof Outcome.Invalid row && firstInvalid.isEmpty()) {
+                firstInvalid = InputReport.visible(InvalidRowsFile.describe(file, row));
             }
             for (Example example : usable) {
                 add(example, line);
@@ -202,7 +202,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             rows.put(
                     contentHash,
                     new HoldOutRule.Row(
-                            ExampleCoder.question(example.talk()),
+                            ExampleEncoder.question(example.talk()),
                             QuestionHash.of(prompt),
                             contentHash,
                             spool.position(),
@@ -220,7 +220,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                             .collect(Collectors.joining());
         }
 
-        void check(HoldOutRule.Sides sides) {
+        void check(HoldOutRule.Splits sides) {
             ExampleCounts counts = tally.counts();
             if (counts.bad() > MAX_INVALID * counts.rows()) {
                 throw new IllegalArgumentException(counts.bad() + " of " + counts.rows()

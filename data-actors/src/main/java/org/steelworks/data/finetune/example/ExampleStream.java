@@ -37,9 +37,9 @@ final class ExampleStream {
 
     /** Creates a stream that tokenizes the rows. */
     static ExampleStream encoding(RowsRequest request, Tokenizer tokenizer, int threads) throws IOException {
-        ChatCoder chat = ChatCoders.of(request, tokenizer);
+        ChatEncoder chat = ChatEncoders.of(request, tokenizer);
         return new ExampleStream(
-                request.examples(), learn -> new ExampleCoder(request, tokenizer, chat, learn)::outcome, threads);
+                request.examples(), learn -> new ExampleEncoder(request, tokenizer, chat, learn)::outcome, threads);
     }
 
     /** @param tally counts each row before {@code rows} receives it, and gets the notes about what is skipped */

@@ -70,8 +70,8 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             for (Path path : files.paths()) {
                 onOpen.accept(path);
                 stream.forEach(new ExampleFiles(files.source(), List.of(path), List.of()), tally, (file, outcome) -> {
-                    if (outcome instanceof Outcome.SetAside row && problem.isEmpty()) {
-                        problem.append(SetAsideFile.describe(file, row));
+                    if (outcome instanceof Outcome.Invalid row && problem.isEmpty()) {
+                        problem.append(InvalidRowsFile.describe(file, row));
                     }
                     if (rows.incrementAndGet() >= MIN_ROWS && System.nanoTime() - end > 0) {
                         throw new TimeUp();

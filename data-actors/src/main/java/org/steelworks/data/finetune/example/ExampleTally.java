@@ -26,13 +26,13 @@ final class ExampleTally {
             format(file, row.format());
             lengths.add(row.length());
             row.notes().forEach(note -> notes.merge(note.description(), 1L, Long::sum));
-        } else if (outcome instanceof Outcome.LeftOut row) {
+        } else if (outcome instanceof Outcome.Skipped row) {
             format(file, row.format());
             leftOut.merge(row.cause().description(), 1L, Long::sum);
             if (row.length() > 0) {
                 lengths.add(row.length());
             }
-        } else if (outcome instanceof Outcome.SetAside row) {
+        } else if (outcome instanceof Outcome.Invalid row) {
             setAside.merge(row.cause(), 1L, Long::sum);
         }
     }

@@ -21,12 +21,12 @@ public final class ExampleView {
      * @param rows the tokens with their loss mask: one row, or the chosen and the rejected row
      * @param fields a prompt's reward inputs as JSON, or null for other examples
      */
-    public record Shown(boolean isTrain, Path file, long line, List<int[]> rows, String fields) {}
+    public record Sample(boolean isTrain, Path file, long line, List<int[]> rows, String fields) {}
 
     /** Receives each example, in recipe and file order. */
     @FunctionalInterface
     public interface Viewer {
-        void example(Shown example) throws IOException;
+        void example(Sample example) throws IOException;
     }
 
     public ExampleView(RowsRequest request) {
@@ -52,10 +52,10 @@ public final class ExampleView {
             if (outcome instanceof Outcome.Used example) {
                 boolean isTrain = !QuestionHash.isHeldOut(example.question(), heldOutShare);
                 for (List<int[]> rows : example.samples()) {
-                    viewer.example(new Shown(isTrain, file.path(), example.line(), rows, example.fields()));
+                    viewer.example(new Sample(isTrain, file.path(), example.line(), rows, example.fields()));
                 }
-            } else if (outcome instanceof Outcome.SetAside row) {
-                String description = SetAsideFile.describe(file, row);
+            } else if (outcome instanceof Outcome.Invalid row) {
+                String description = InvalidRowsFile.describe(file, row);
                 firstBad = firstBad.isEmpty() ? description : firstBad;
                 fatal = fatal.isEmpty() && row.isFatal() ? description : fatal;
             }

@@ -29,12 +29,12 @@ final class HoldOutRule {
     record Row(long question, long prompt, long contentHash, long offset, int bytes) {}
 
     /** The shuffled training and held-out examples, and the number of distinct prompts. */
-    record Sides(List<Row> train, List<Row> heldOut, int prompts) {}
+    record Splits(List<Row> train, List<Row> heldOut, int prompts) {}
 
     private HoldOutRule() {}
 
     /** @param rows the deduplicated examples */
-    static Sides split(Collection<Row> rows) {
+    static Splits split(Collection<Row> rows) {
         Map<Long, List<Row>> groups = grouped(rows, Row::question);
         if (groups.size() < MIN_EXAMPLES) {
             // conversations that all start alike, or one question about different system prompts
@@ -51,7 +51,7 @@ final class HoldOutRule {
             taken += holdOut ? 1 : 0;
         }
         train.sort(Comparator.comparingLong(Row::contentHash));
-        return new Sides(train, heldOut, groups.size());
+        return new Splits(train, heldOut, groups.size());
     }
 
     private static Map<Long, List<Row>> grouped(Collection<Row> rows, Function<Row, Long> key) {

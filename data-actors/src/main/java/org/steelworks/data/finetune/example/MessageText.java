@@ -1,19 +1,19 @@
 package org.steelworks.data.finetune.example;
 
 import java.util.Collection;
-import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.SpecialTokenMatcher;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Tokenizes message content. Thread-safe while the tokenizer is open. */
 final class MessageText {
     private final Tokenizer tokenizer;
-    private final SpelledTokens special;
+    private final SpecialTokenMatcher special;
     private final boolean parseSpecialTokens;
 
     /** @param parseSpecialTokens whether special tokens in a text are encoded as such, rather than as plain text */
     MessageText(Tokenizer tokenizer, Collection<String> special, boolean parseSpecialTokens) {
         this.tokenizer = tokenizer;
-        this.special = new SpelledTokens(special);
+        this.special = new SpecialTokenMatcher(special);
         this.parseSpecialTokens = parseSpecialTokens;
     }
 

@@ -3,7 +3,7 @@ package org.steelworks.data.finetune.example;
 import java.util.List;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.FieldUse;
-import org.steelworks.text.chat.WrongTurn;
+import org.steelworks.text.chat.InvalidConversation;
 
 /** The result of processing one input row. */
 sealed interface Outcome {
@@ -41,7 +41,7 @@ sealed interface Outcome {
      *
      * @param length the number of tokens before truncation, or 0 if it was not measured
      */
-    record LeftOut(long line, ExampleFormat format, Cause cause, int length, List<FieldUse> uses) implements Outcome {}
+    record Skipped(long line, ExampleFormat format, Cause cause, int length, List<FieldUse> uses) implements Outcome {}
 
     /**
      * The row is not a valid example.
@@ -51,15 +51,15 @@ sealed interface Outcome {
      * @param problem a sentence on what was found and what was expected
      * @param expected the expected value, or empty if {@code problem} already states it
      */
-    record SetAside(long line, String cause, String field, String problem, String expected, String excerpt)
+    record Invalid(long line, String cause, String field, String problem, String expected, String excerpt)
             implements Outcome {
-        SetAside(long line, WrongTurn wrong, String excerpt) {
+        Invalid(long line, InvalidConversation wrong, String excerpt) {
             this(line, wrong.kind().description(), wrong.field(), wrong.getMessage(), wrong.expected(), excerpt);
         }
 
         /** Whether the fault is in the run's reward or template, so that skipping such rows would hide it. */
         boolean isFatal() {
-            return cause.equals(ExampleCoder.UNREADABLE_KEY) || cause.equals(ExampleCoder.UNLEARNABLE);
+            return cause.equals(ExampleEncoder.UNREADABLE_KEY) || cause.equals(ExampleEncoder.UNLEARNABLE);
         }
     }
 
@@ -71,7 +71,7 @@ sealed interface Outcome {
         UNDESIRABLE("labelled as undesirable"),
         EQUAL_ANSWERS("chosen and rejected are equal"),
         LONG_PROMPT("prompt longer than grpo.prompt_tokens"),
-        LONG_ROW("row longer than " + ExampleCoder.MAX_ROW_BYTES + " bytes");
+        LONG_ROW("row longer than " + ExampleEncoder.MAX_ROW_BYTES + " bytes");
 
         private final String description;
 

@@ -18,14 +18,14 @@ final class PairSink implements RowSink {
     /** The number of pairs per call to the reference model. */
     private static final int SCORING_BATCH_SIZE = 8;
 
-    private final SetPlace destination;
+    private final SetDestination destination;
     private final int rowLength;
     private final RowScorer reference;
     private final RowSpool spool;
     private long lossTokens;
 
     /** @param maxTokens the maximum number of tokens in a prompt plus one answer */
-    PairSink(SetPlace destination, int maxTokens, RowScorer reference) throws IOException {
+    PairSink(SetDestination destination, int maxTokens, RowScorer reference) throws IOException {
         this.destination = destination;
         this.rowLength = ConversationSink.length(maxTokens);
         this.reference = reference;
@@ -35,7 +35,7 @@ final class PairSink implements RowSink {
     @Override
     public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
         spool.add(example, source);
-        example.samples().get(0).forEach(tokens -> lossTokens += ExampleCoder.countLossTokens(tokens));
+        example.samples().get(0).forEach(tokens -> lossTokens += ExampleEncoder.countLossTokens(tokens));
     }
 
     @Override
@@ -45,8 +45,8 @@ final class PairSink implements RowSink {
 
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
-        try (RowFolder folder =
-                new RowFolder(destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.pad()))) {
+        try (RowFolder folder = new RowFolder(
+                destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.pad()))) {
             List<int[]> group = new ArrayList<>();
             List<SourceFile.Source> sources = new ArrayList<>();
             spool.forEach((rows, fields, source) -> {
@@ -60,7 +60,8 @@ final class PairSink implements RowSink {
             });
             write(group, sources, folder);
             folder.publish(tokenizer);
-            return new RowsReport.RowSet(destination.name(), destination.weight(), folder.rows(), folder.rows(), lossTokens);
+            return new RowsReport.RowSet(
+                    destination.name(), destination.weight(), folder.rows(), folder.rows(), lossTokens);
         }
     }
 

@@ -11,11 +11,11 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /** Writes reinforcement learning prompts together with their reward inputs. */
 final class PromptSink implements RowSink {
-    private final SetPlace destination;
+    private final SetDestination destination;
     private final RowSpool spool;
     private int maxSampleLength;
 
-    PromptSink(SetPlace destination) throws IOException {
+    PromptSink(SetDestination destination) throws IOException {
         this.destination = destination;
         this.spool = new RowSpool(destination.out().resolve(destination.name() + ".prompts"));
     }
@@ -24,7 +24,8 @@ final class PromptSink implements RowSink {
     public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
         spool.add(example, source);
         int bytes = example.fields().getBytes(StandardCharsets.UTF_8).length;
-        maxSampleLength = Math.max(maxSampleLength, PromptSample.length(example.samples().get(0).get(0).length, bytes));
+        maxSampleLength = Math.max(
+                maxSampleLength, PromptSample.length(example.samples().get(0).get(0).length, bytes));
     }
 
     /** The length of the longest sample, in ints. */
@@ -39,8 +40,8 @@ final class PromptSink implements RowSink {
 
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
-        try (RowFolder folder =
-                new RowFolder(destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.pad()))) {
+        try (RowFolder folder = new RowFolder(
+                destination.folder(), destination.tokenizer(), sampleLength, MarkedToken.padding(destination.pad()))) {
             spool.forEach((rows, fields, source) ->
                     folder.add(PromptSample.of(rows[0], fields, sampleLength), List.of(source)));
             folder.publish(tokenizer);

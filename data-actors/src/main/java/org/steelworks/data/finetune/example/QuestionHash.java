@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /** Hashes questions, with case and white space normalized, to assign them to the training or held-out split. */
 final class QuestionHash {
@@ -15,7 +15,7 @@ final class QuestionHash {
     /** Returns a non-negative hash that is stable across machines and runs. */
     static long of(String question) {
         try {
-            String plain = PlainKeys.normalize(question.replaceAll("\\s+", " "));
+            String plain = NormalizedKeys.normalize(question.replaceAll("\\s+", " "));
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(plain.getBytes(StandardCharsets.UTF_8));
             return ByteBuffer.wrap(digest).getLong() & Long.MAX_VALUE;
         } catch (NoSuchAlgorithmException e) {

@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.finetune.row.InputReport;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /**
  * Rejects a dataset with too many invalid rows, because training on the remainder is unlikely to be what the user
@@ -36,7 +36,7 @@ record RefusalRule(double maxBad, ExampleCounts counts, String first) {
     }
 
     private static String column(String path) {
-        return PlainKeys.normalize(path.replaceFirst("(?s)[.\\[].*", ""));
+        return NormalizedKeys.normalize(path.replaceFirst("(?s)[.\\[].*", ""));
     }
 
     /** Returns why the dataset is rejected, or an empty string if it is accepted. */

@@ -32,7 +32,7 @@ public final class RowLengths {
     private long answerTokens;
 
     /** The rows that a run trains on, and those that it validates with. */
-    public record Sides(RowLengths train, RowLengths validation) {}
+    public record Splits(RowLengths train, RowLengths validation) {}
 
     /** Ends the reading of a source. */
     private static final class SampleFull extends IOException {
@@ -42,12 +42,12 @@ public final class RowLengths {
     private RowLengths() {}
 
     /** Encodes the first examples of each source, and packs them if the run does. Writes nothing. */
-    public static Sides sample(RowsRequest request) throws IOException {
+    public static Splits sample(RowsRequest request) throws IOException {
         return sample(request, MAX_EXAMPLES);
     }
 
-    static Sides sample(RowsRequest request, int maxExamples) throws IOException {
-        Sides splits = new Sides(new RowLengths(), new RowLengths());
+    static Splits sample(RowsRequest request, int maxExamples) throws IOException {
+        Splits splits = new Splits(new RowLengths(), new RowLengths());
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             ExampleStream stream = ExampleStream.encoding(
                     request, tokenizer, Runtime.getRuntime().availableProcessors());
@@ -67,7 +67,7 @@ public final class RowLengths {
             ExampleFiles files,
             double heldOutShare,
             int maxExamples,
-            Sides splits)
+            Splits splits)
             throws IOException {
         List<Integer> train = new ArrayList<>();
         List<Integer> heldOut = new ArrayList<>();

@@ -18,12 +18,12 @@ final class RowPacker {
     record Row(int[] tokens, List<SourceFile.Source> sources) {}
 
     /** A partly filled row. */
-    private static final class Open {
+    private static final class OpenRow {
         private final int[] tokens;
         private final List<SourceFile.Source> sources = new ArrayList<>();
         private int used;
 
-        Open(int length) {
+        OpenRow(int length) {
             this.tokens = new int[length];
         }
 
@@ -41,7 +41,7 @@ final class RowPacker {
     }
 
     private final int length;
-    private final List<Open> open = new ArrayList<>();
+    private final List<OpenRow> open = new ArrayList<>();
 
     /** @param length the number of tokens per row */
     RowPacker(int length) {
@@ -50,13 +50,13 @@ final class RowPacker {
 
     /** Adds an example. Returns a finished row, or null. */
     Row add(int[] example, SourceFile.Source source) {
-        for (Open row : open) {
+        for (OpenRow row : open) {
             if (length - row.used >= example.length) {
                 row.add(example, source);
                 return null;
             }
         }
-        Open row = new Open(length);
+        OpenRow row = new OpenRow(length);
         row.add(example, source);
         open.add(row);
         return open.size() > MAX_OPEN_ROWS ? open.remove(0).row() : null;
@@ -64,7 +64,7 @@ final class RowPacker {
 
     /** Removes and returns the open rows, in order. */
     List<Row> flush() {
-        List<Row> rows = open.stream().map(Open::row).toList();
+        List<Row> rows = open.stream().map(OpenRow::row).toList();
         open.clear();
         return rows;
     }

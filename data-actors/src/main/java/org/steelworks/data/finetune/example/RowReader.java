@@ -12,7 +12,7 @@ import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
-import org.steelworks.text.chat.WrongTurn;
+import org.steelworks.text.chat.InvalidConversation;
 
 /** Parses a row's bytes into an example. This part of encoding needs no tokenizer. Thread-safe. */
 record RowReader(ExampleReader reader, AnswerKeyRule answers) {
@@ -24,7 +24,7 @@ record RowReader(ExampleReader reader, AnswerKeyRule answers) {
     Outcome read(RawLine line, BiFunction<Example, RowValue, Outcome> onExample) {
         JsonRow json = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList);
         if (json.object() == null) {
-            return new Outcome.SetAside(
+            return new Outcome.Invalid(
                     line.number(),
                     line.problem().isEmpty() ? "no JSON object" : "unreadable row",
                     "",
@@ -39,8 +39,8 @@ record RowReader(ExampleReader reader, AnswerKeyRule answers) {
                 answers.inputs(prompt.fields()).forEach(row::passToReward);
             }
             return onExample.apply(example, row);
-        } catch (WrongTurn e) {
-            return new Outcome.SetAside(line.number(), e, RecordParser.excerpt(line));
+        } catch (InvalidConversation e) {
+            return new Outcome.Invalid(line.number(), e, RecordParser.excerpt(line));
         }
     }
 }

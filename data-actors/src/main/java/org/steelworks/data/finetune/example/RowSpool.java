@@ -14,7 +14,7 @@ import org.steelworks.data.shard.SourceFile;
 /** Buffers encoded examples in a temporary file until all input has been validated. Not thread-safe. */
 final class RowSpool implements AutoCloseable {
     /** Receives the buffered examples in order. */
-    interface Kept {
+    interface Visitor {
         void example(int[][] rows, String fields, SourceFile.Source source) throws IOException;
     }
 
@@ -49,7 +49,7 @@ final class RowSpool implements AutoCloseable {
         return examples;
     }
 
-    void forEach(Kept visitor) throws IOException {
+    void forEach(Visitor visitor) throws IOException {
         out.flush();
         try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
             for (long i = 0; i < examples; i++) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.chat.ChatMlRule;
 import org.steelworks.text.chat.ChatTemplate;
-import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
@@ -54,7 +54,11 @@ public final class TemplateRule {
     /** The template of a model that was not fine-tuned here: its own, or the plain format if it lacks ChatML's tokens too. */
     public static Optional<ChatTemplateText> untrained(Tokenizer tokenizer) throws IOException {
         Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
-        return modelTemplate.isPresent() || hasChatMl(tokenizer) || tokenizer.endOfText().isEmpty() ? modelTemplate : Optional.of(plain(tokenizer));
+        return modelTemplate.isPresent()
+                        || hasChatMl(tokenizer)
+                        || tokenizer.endOfText().isEmpty()
+                ? modelTemplate
+                : Optional.of(plain(tokenizer));
     }
 
     /**
@@ -63,12 +67,14 @@ public final class TemplateRule {
      * @throws InvalidTokenizer if it has no end token
      */
     public static ChatTemplateText plain(Tokenizer tokenizer) throws IOException {
-        int end = tokenizer.endOfText()
+        int end = tokenizer
+                .endOfText()
                 .orElseThrow(() -> new InvalidTokenizer(tokenizer
                         + " names no end token, which data.template plain needs to end an answer; set eos_token in its"
                         + " tokenizer_config.json"));
         String tokens = PLAIN_TOKENS.formatted(
-                escaped(tokenizer.decode(tokenizer.promptStart(), false)), escaped(tokenizer.decode(new int[] {end}, false)));
+                escaped(tokenizer.decode(tokenizer.promptStart(), false)),
+                escaped(tokenizer.decode(new int[] {end}, false)));
         return new ChatTemplateText("data.template plain", tokens + PLAIN, Map.of());
     }
 
@@ -84,7 +90,8 @@ public final class TemplateRule {
      * @param modelTemplate the starting model's template, which is kept if it renders the same text. For {@code plain}, pass the
      *     result of {@link #plain}.
      */
-    public static Optional<ChatTemplateText> trained(String name, String system, Optional<ChatTemplateText> modelTemplate) {
+    public static Optional<ChatTemplateText> trained(
+            String name, String system, Optional<ChatTemplateText> modelTemplate) {
         Optional<ChatTemplateText> named = name.equals(ExamplesSpec.MODEL) || name.equals(ExamplesSpec.PLAIN)
                 ? modelTemplate
                 : modelTemplate.filter(TemplateRule::isQwen).or(() -> Optional.of(QWEN));
@@ -109,7 +116,7 @@ public final class TemplateRule {
 
     private static boolean isQwen(ChatTemplateText template) {
         try {
-            return ChatMlRule.decide(OwnTemplate.of(template.text(), template.tokens()))
+            return ChatMlRule.decide(ModelTemplate.of(template.text(), template.tokens()))
                     .equals(Optional.of(ChatTemplate.STEEL));
         } catch (UnknownConstruct e) {
             // the run is refused later, with the construct's name

@@ -31,11 +31,15 @@ record TextCut(Tokenizer tokenizer, int maxTokens, ToIntFunction<List<ChatMessag
         int[] ends = IntStream.rangeClosed(firstQuestion(messages) + 1, messages.size())
                 .filter(end -> ExampleReader.isAnswer(messages.get(end - 1)))
                 .toArray();
-        int fittingExchanges = firstMatch(ends.length - 1, i -> length.applyAsInt(messages.subList(0, ends[i])) > maxTokens);
+        int fittingExchanges =
+                firstMatch(ends.length - 1, i -> length.applyAsInt(messages.subList(0, ends[i])) > maxTokens);
         if (fittingExchanges == 0) {
             return shortened(messages.subList(0, ends[0]), 0, 1);
         }
-        return shortened(messages.subList(0, ends[fittingExchanges]), ends[fittingExchanges - 1], MIN_LATER_MESSAGE_TOKENS)
+        return shortened(
+                        messages.subList(0, ends[fittingExchanges]),
+                        ends[fittingExchanges - 1],
+                        MIN_LATER_MESSAGE_TOKENS)
                 .or(() -> Optional.of(messages.subList(0, ends[fittingExchanges - 1])));
     }
 

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.BooleanNode;
 import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.spec.Thinking;
-import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
@@ -68,7 +68,7 @@ public final class ThinkingRule {
     /** Jinja text that obeys {@code enable_thinking}; empty if the template has no thinking. */
     private static Optional<String> withSwitch(ChatTemplateText template) {
         String text = template.text();
-        OwnTemplate parsed = OwnTemplate.of(text, template.tokens());
+        ModelTemplate parsed = ModelTemplate.of(text, template.tokens());
         if (obeys(parsed, SWITCH)) {
             return Optional.of(text);
         }
@@ -83,7 +83,7 @@ public final class ThinkingRule {
         return Optional.of(CLOSING.formatted(text.replaceFirst("\r?\n\\z", "")));
     }
 
-    private static boolean obeys(OwnTemplate template, String variable) {
+    private static boolean obeys(ModelTemplate template, String variable) {
         try {
             return template.reactsTo(Map.of(variable, BooleanNode.TRUE))
                     || template.reactsTo(Map.of(variable, BooleanNode.FALSE));

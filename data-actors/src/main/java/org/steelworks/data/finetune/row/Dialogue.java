@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.FieldRole;
+import org.steelworks.text.chat.InvalidConversation;
 import org.steelworks.text.chat.Talk;
 import org.steelworks.text.chat.Turns;
-import org.steelworks.text.chat.WrongTurn;
 
 /** Collects the turns of a row from its fields: system prompt, history, and a list of messages or a question. Not thread-safe. */
 final class Dialogue {
@@ -47,12 +47,14 @@ final class Dialogue {
         if (history != null && !history.isEmpty()) {
             list(history);
         }
-        boolean prefersFields = preferredForm == Talk.Form.FIELDS || row.mapped().get(FieldRole.PROMPT) != null;
+        boolean prefersFields =
+                preferredForm == Talk.Form.FIELDS || row.mapped().get(FieldRole.PROMPT) != null;
         RowValue list = row.object().node().isArray()
                 ? row.object()
                 : row.get(FieldRole.MESSAGES, prefersFields ? List.of() : LISTS);
-        RowValue question =
-                row.get(FieldRole.PROMPT, preferredForm == null || preferredForm == Talk.Form.FIELDS ? Turns.QUESTIONS : List.of());
+        RowValue question = row.get(
+                FieldRole.PROMPT,
+                preferredForm == null || preferredForm == Talk.Form.FIELDS ? Turns.QUESTIONS : List.of());
         RowValue input = row.get(FieldRole.INPUT, Turns.INPUTS);
         boolean hasQuestion = question != null || input != null;
         if (list != null && (!hasQuestion || row.isMapped(FieldRole.MESSAGES) || holdsTurns(list))) {
@@ -155,8 +157,11 @@ final class Dialogue {
         } else {
             List<Turn> transcript = Transcript.turns(value);
             if (transcript.isEmpty()) {
-                throw new WrongTurn(
-                        WrongTurn.Cause.NO_CONVERSATION, value.location(), "is " + list.kind(), "a list of messages");
+                throw new InvalidConversation(
+                        InvalidConversation.Cause.NO_CONVERSATION,
+                        value.location(),
+                        "is " + list.kind(),
+                        "a list of messages");
             }
             transcript.forEach(this::add);
         }
@@ -181,8 +186,8 @@ final class Dialogue {
         RowValue input = item.field(Turns.INPUTS);
         RowValue answer = item.field(Turns.ANSWERS);
         if ((question == null && input == null) || (answer == null && !isLast)) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_CONVERSATION,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_CONVERSATION,
                     item.location(),
                     "is not a message" + RowFields.names(item),
                     "role and content, or a question and its answer");
@@ -210,8 +215,8 @@ final class Dialogue {
             }
         }
         if (value.node().size() > 1 && value.node().path(0).isValueNode()) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NOT_TEXT,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NOT_TEXT,
                     value.location(),
                     "is a list of " + value.node().size() + " values",
                     "one answer; data.fields can name one, such as " + value.location() + ".0");
@@ -238,8 +243,8 @@ final class Dialogue {
         if (last == null || !last.is(Turn.ASSISTANT) || !turn.is(Turn.ASSISTANT)) {
             turns.add(turn);
         } else if (!last.absorb(turn)) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.TWO_ANSWERS,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.TWO_ANSWERS,
                     turn.location(),
                     "is an answer that follows an answer",
                     "a question between them, or one answer");

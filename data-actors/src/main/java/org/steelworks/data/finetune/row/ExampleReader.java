@@ -11,9 +11,9 @@ import java.util.Set;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.InvalidConversation;
 import org.steelworks.text.chat.Talk;
 import org.steelworks.text.chat.Turns;
-import org.steelworks.text.chat.WrongTurn;
 
 /**
  * Parses rows into examples, and marks the values that were used. Thread-safe.
@@ -56,7 +56,7 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         return !isAnswer(message) && !message.role().equals(Turn.SYSTEM);
     }
 
-    /** @throws WrongTurn if the row is not a valid example for this kind of run */
+    /** @throws InvalidConversation if the row is not a valid example for this kind of run */
     public Example read(RowValue value) {
         RowFields row = new RowFields(value, fields.values(value));
         boolean readsReasoning =
@@ -78,8 +78,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             throw missingColumn(row);
         }
         if (!hasQuestion) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_CONVERSATION,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_CONVERSATION,
                     "the record",
                     "has no conversation among its fields" + RowFields.names(value),
                     "messages, conversations, or instruction with output; data.fields maps other names");
@@ -94,17 +94,17 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
     }
 
     /** For a row without a prompt or messages. */
-    private static WrongTurn missingColumn(RowFields row) {
+    private static InvalidConversation missingColumn(RowFields row) {
         String names = RowFields.names(row.object());
         return row.get(FieldRole.ANSWER, Turns.ANSWERS) == null
-                ? new WrongTurn(
-                        WrongTurn.Cause.NO_ANSWER,
+                ? new InvalidConversation(
+                        InvalidConversation.Cause.NO_ANSWER,
                         "the record",
                         "has no answer and no prompt among its fields" + names,
                         "question with answer, instruction with output, or messages; data.fields.prompt and"
                                 + " data.fields.answer name other fields")
-                : new WrongTurn(
-                        WrongTurn.Cause.NO_QUESTION,
+                : new InvalidConversation(
+                        InvalidConversation.Cause.NO_QUESTION,
                         "the record",
                         "has no prompt among its fields" + names,
                         "a text in instruction, prompt or question; data.fields.prompt names another field");
@@ -117,8 +117,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         boolean hasAnswer = answer != null && !answer.isEmpty();
         boolean needsAnswer = !endsWithAnswer(turns) && (hasAnswer || !dialogue.isList());
         if (needsAnswer && answer == null) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_ANSWER,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_ANSWER,
                     "the record",
                     "has no answer among its fields" + RowFields.names(row.object()),
                     "a text in output, response or answer; data.fields.answer names another field");
@@ -127,7 +127,9 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             turns = completed(dialogue, turns, answer, false);
         }
         if (endsWithAnswer(turns)) {
-            last(turns).addReasoning(row.get(FieldRole.REASONING, dialogue.isList() ? List.of() : MessageReader.REASONING));
+            last(turns)
+                    .addReasoning(
+                            row.get(FieldRole.REASONING, dialogue.isList() ? List.of() : MessageReader.REASONING));
         }
         return turns;
     }
@@ -143,7 +145,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         boolean isExplicit = row.isMapped(FieldRole.LABEL) || label.name().equals("kto_tag");
         Optional<Boolean> desirable = LossFlags.parseBoolean(label);
         if (desirable.isEmpty() && isExplicit) {
-            throw new WrongTurn(WrongTurn.Cause.PARTIAL_LOSS, label.location(), "is " + label.excerpt(), "true or false");
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.PARTIAL_LOSS, label.location(), "is " + label.excerpt(), "true or false");
         }
         boolean isKto = isExplicit || dialogue.isList() || row.object().field("completion") != null;
         if (desirable.isEmpty()
@@ -164,8 +167,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             end--;
         }
         if (end == 0) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_ANSWER,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_ANSWER,
                     "the conversation",
                     "has no answer",
                     "an assistant message after a user message");
@@ -182,8 +185,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             }
         }
         if (!hasQuestion) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_QUESTION,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_QUESTION,
                     "the conversation",
                     "has no question in front of an answer",
                     "a message of the user before one of the assistant");
@@ -195,8 +198,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
     /** Without a field for the chosen answer, the row's own answer is the chosen one, as in ms-swift. */
     private static Example pair(RowFields row, Dialogue dialogue, RowValue chosen, RowValue rejected) {
         if (rejected == null || (chosen == null && !Dialogue.hasUser(dialogue.turns()))) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_ANSWER,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_ANSWER,
                     chosen == null && rejected != null ? "chosen" : "rejected",
                     "is not among the fields" + RowFields.names(row.object()),
                     "a pair of answers; data.fields.chosen and data.fields.rejected map other names");
@@ -204,8 +207,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         List<Turn> chosenTurns =
                 chosen == null ? answered(row, dialogue) : completed(dialogue, dialogue.turns(), chosen, true);
         if (!endsWithAnswer(chosenTurns)) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_ANSWER,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_ANSWER,
                     "chosen",
                     "is missing",
                     "an answer: a text, a message or a conversation");
@@ -213,10 +216,11 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         List<Turn> prompt = withoutLast(chosenTurns);
         List<Turn> rejectedTurns = completed(dialogue, prompt, rejected, true);
         if (!messages(prompt).equals(messages(withoutLast(rejectedTurns)))) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.OTHER_PROMPT,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.OTHER_PROMPT,
                     rejected.location(),
-                    "answers \"" + lastText(withoutLast(rejectedTurns)) + "\", and chosen answers \"" + lastText(prompt) + "\"",
+                    "answers \"" + lastText(withoutLast(rejectedTurns)) + "\", and chosen answers \"" + lastText(prompt)
+                            + "\"",
                     "two answers to one prompt");
         }
         ChatMessage preferred = keep(last(chosenTurns), Use.CHOSEN);
@@ -229,8 +233,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
     private static List<Turn> completed(Dialogue dialogue, List<Turn> prompt, RowValue field, boolean isPair) {
         List<Turn> answerTurns = dialogue.answer(field, isPair);
         if (!endsWithAnswer(answerTurns)) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_ANSWER,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_ANSWER,
                     field.location(),
                     "does not end with an answer",
                     "a last message of the assistant");
@@ -241,15 +245,15 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             prompt.stream().filter(turn -> repeated.contains(turn.message())).forEach(turn -> turn.keep(Use.PROMPT));
             all.removeIf(turn -> !turn.is(Turn.SYSTEM) || answerTurns.get(0).is(Turn.SYSTEM));
         } else if (prompt.stream().allMatch(turn -> turn.is(Turn.SYSTEM))) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_QUESTION,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_QUESTION,
                     "the record",
                     "has no prompt",
                     "one in prompt, instruction or messages, or in both answers");
         } else if (endsWithAnswer(prompt) && answerTurns.get(0).is(Turn.ASSISTANT)) {
             if (!last(prompt).message().equals(answerTurns.get(0).message())) {
-                throw new WrongTurn(
-                        WrongTurn.Cause.TWO_ANSWERS,
+                throw new InvalidConversation(
+                        InvalidConversation.Cause.TWO_ANSWERS,
                         field.location(),
                         "follows a prompt that ends with an answer",
                         "a prompt that ends with a question");
@@ -269,8 +273,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
         // A final assistant message serves as the reference answer.
         Turn referenceTurn = endsWithAnswer(turns) ? turns.remove(turns.size() - 1) : null;
         if (turns.stream().noneMatch(turn -> turn.is(Turn.USER) || turn.is(Turn.TOOL))) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_QUESTION,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_QUESTION,
                     "the record",
                     "has no question",
                     "a message of the user in its prompt");
@@ -323,8 +327,8 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
 
     private static ChatMessage keep(Turn turn, Use answer) {
         if (turn.isEmpty() && !turn.is(Turn.TOOL)) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.EMPTY,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.EMPTY,
                     turn.location(),
                     "is empty",
                     turn.is(Turn.ASSISTANT) ? "the text of an answer" : "the text of a message");

@@ -9,7 +9,7 @@ import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.spec.FieldRole;
-import org.steelworks.text.chat.WrongTurn;
+import org.steelworks.text.chat.InvalidConversation;
 
 /** A recipe's {@code data.fields}: the column or template of each role. Immutable. */
 public final class FieldMap {
@@ -53,7 +53,7 @@ public final class FieldMap {
      * The mapped values of a row. A role that is turned off, or optional and missing, has the value null. A row with none of the
      * columns comes from a file of another layout, so its roles are left to detection.
      *
-     * @throws WrongTurn if the row has some of the columns and lacks a required one
+     * @throws InvalidConversation if the row has some of the columns and lacks a required one
      */
     Map<FieldRole, RowValue> values(RowValue row) {
         Map<FieldRole, RowValue> values = new EnumMap<>(FieldRole.class);
@@ -74,8 +74,8 @@ public final class FieldMap {
         if (value != null) {
             value.reserve();
         } else if (required) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NO_COLUMN,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NO_COLUMN,
                     path,
                     "is not among the fields" + RowFields.names(row),
                     "it because " + role.recipeKey() + " names it");
@@ -118,8 +118,8 @@ public final class FieldMap {
         if (index.matches("[0-9]{1,2}") && Integer.parseInt(index) < LETTERS) {
             return Character.toString('A' + Integer.parseInt(index));
         }
-        throw new WrongTurn(
-                WrongTurn.Cause.NOT_TEXT,
+        throw new InvalidConversation(
+                InvalidConversation.Cause.NOT_TEXT,
                 value.location(),
                 "is \"" + value.excerpt() + "\"",
                 "a list of at most 26 options or an index from 0 to 25, because of :letters in data.fields");

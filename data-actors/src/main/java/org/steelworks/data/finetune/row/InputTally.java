@@ -82,7 +82,11 @@ public final class InputTally {
         files.forEach((path, rows) -> read.add(new InputReport.File(path.toString(), rows)));
         List<InputReport.Field> all = new ArrayList<>();
         fields.forEach((key, count) -> all.add(new InputReport.Field(
-                key.source(), key.name(), key.use() == null ? null : key.use().description(), count.rows, count.example)));
+                key.source(),
+                key.name(),
+                key.use() == null ? null : key.use().description(),
+                count.rows,
+                count.example)));
         return new InputReport(read, moreFiles, List.copyOf(notes), all);
     }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import org.steelworks.text.chat.WrongTurn;
+import org.steelworks.text.chat.InvalidConversation;
 
 /** Reads the keys with which OpenAI, ms-swift, axolotl and torchtune say whether a message counts in the loss. */
 final class LossFlags {
@@ -31,15 +31,16 @@ final class LossFlags {
             if (flag.isEmpty() || !(TRAINED.contains(name) || name.equals(MASKED) || SPANS.contains(name))) {
                 continue;
             }
-            Optional<Boolean> trained =
-                    SPANS.contains(name) ? ofSpans(flag, turn) : parseBoolean(flag).map(set -> set != name.equals(MASKED));
+            Optional<Boolean> trained = SPANS.contains(name)
+                    ? ofSpans(flag, turn)
+                    : parseBoolean(flag).map(set -> set != name.equals(MASKED));
             if (trained.equals(Optional.of(false))) {
                 turn.excludeFromLoss();
                 turn.describe(flag, Use.LOSS);
             } else if (turn.is(Turn.ASSISTANT)) {
                 if (trained.isEmpty()) {
-                    throw new WrongTurn(
-                            WrongTurn.Cause.PARTIAL_LOSS,
+                    throw new InvalidConversation(
+                            InvalidConversation.Cause.PARTIAL_LOSS,
                             flag.location(),
                             "is " + flag.excerpt(),
                             "0, 1, false or true for the whole answer, since partial weights are not supported");

@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.InvalidConversation;
+import org.steelworks.text.chat.NormalizedKeys;
 import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.chat.Turns;
-import org.steelworks.text.chat.WrongTurn;
 
 /**
  * Reads one message with its role, text, reasoning, tool calls and loss flags.
@@ -43,7 +43,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
      * Returns the message or list of messages in a value, parsing a string if necessary. Returns null for ordinary
      * text.
      *
-     * @throws WrongTurn if a string starts like a list of messages but cannot be parsed
+     * @throws InvalidConversation if a string starts like a list of messages but cannot be parsed
      */
     static RowValue messagesIn(RowValue value) {
         RowValue inner = value.parsed();
@@ -69,8 +69,8 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     private static void requireNoBrokenList(RowValue text) {
         if (MESSAGES_START.matcher(text.scalar()).lookingAt()
                 && SPEAKER.matcher(text.scalar()).find()) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NOT_TEXT,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NOT_TEXT,
                     text.location(),
                     "starts as a list of messages, but is incomplete or malformed",
                     "valid JSON or a Python list; check whether the cell was truncated");
@@ -82,8 +82,8 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         RowValue role = item.field(Turns.ROLES);
         String speaker = role == null ? "" : Turns.role(role.scalar());
         if (!ROLES.contains(speaker)) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.UNKNOWN_ROLE,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.UNKNOWN_ROLE,
                     role == null ? item.location() + ".role" : role.location(),
                     role == null ? "is missing" : "is " + role.node(),
                     "system, user, assistant or tool");
@@ -93,7 +93,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         List<Turn> turns = new ArrayList<>();
         RowValue calls = item.field(CALLS);
         if (content != null && !content.isEmpty()) {
-            if (calls == null && CALLERS.contains(PlainKeys.normalize(role.scalar()))) {
+            if (calls == null && CALLERS.contains(NormalizedKeys.normalize(role.scalar()))) {
                 calls = content;
             } else {
                 content(content, turn, turns);
@@ -138,8 +138,8 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         } else if (node.isArray()) {
             value.children().forEach(part -> part(part, turn, results));
         } else if (node.isObject()) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NOT_TEXT,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NOT_TEXT,
                     value.location(),
                     "is an object",
                     "a text; data.fields can name one of its keys");
@@ -169,8 +169,8 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         } else if (text != null && text.node().isTextual()) {
             turn.append(text.scalar(), text);
         } else {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NOT_TEXT,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NOT_TEXT,
                     part.location(),
                     type == null ? "is " + part.kind() : "is of type " + type.node(),
                     "a part of type \"text\"");
@@ -192,8 +192,8 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     private static void call(RowValue call, RowValue function, Turn turn) {
         RowValue name = function.field("name");
         if (name == null || !name.node().isTextual()) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NOT_TEXT,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NOT_TEXT,
                     function.location(),
                     "is not a function call",
                     "{\"name\": …, \"arguments\": {…}}, or a list of them");

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiPredicate;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 import org.steelworks.text.chat.Reasoning;
 
 /**
@@ -63,7 +63,7 @@ public final class RowValue {
     /** The normalized key, or empty for a list element. */
     String name() {
         if (plainKey == null) {
-            plainKey = key == null ? "" : PlainKeys.normalize(key);
+            plainKey = key == null ? "" : NormalizedKeys.normalize(key);
         }
         return plainKey;
     }
@@ -142,7 +142,7 @@ public final class RowValue {
             int number = name.matches("[0-9]{1,9}") ? Integer.parseInt(name) : node.size();
             return number < node.size() ? children().get(number) : null;
         }
-        String plain = PlainKeys.normalize(name);
+        String plain = NormalizedKeys.normalize(name);
         return children().stream()
                 .filter(child ->
                         node.has(name) ? child.key.equals(name) : child.name().equals(plain))

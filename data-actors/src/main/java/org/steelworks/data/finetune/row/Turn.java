@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.InvalidConversation;
 import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.ToolCall;
-import org.steelworks.text.chat.WrongTurn;
 
 /** A message while it is read, with the values that it was made of. They count as used only after {@link #keep}. */
 final class Turn {
@@ -164,8 +164,8 @@ final class Turn {
 
     private static String encodable(String text, RowValue from) {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
-            throw new WrongTurn(
-                    WrongTurn.Cause.NOT_TEXT,
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NOT_TEXT,
                     from.location(),
                     "holds half of a surrogate pair",
                     "characters that UTF-8 has");

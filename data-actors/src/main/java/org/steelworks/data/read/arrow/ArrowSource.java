@@ -139,7 +139,11 @@ public final class ArrowSource implements RecordSource {
         }
         return tooLong
                 ? new RawLine(
-                        rows + 1, rows++, RawLine.excerpt(bytes), "the row has more than " + maxRowBytes + " bytes", false)
+                        rows + 1,
+                        rows++,
+                        RawLine.excerpt(bytes),
+                        "the row has more than " + maxRowBytes + " bytes",
+                        false)
                 : new RawLine(rows + 1, rows++, bytes, "", false);
     }
 

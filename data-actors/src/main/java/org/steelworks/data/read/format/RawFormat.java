@@ -100,7 +100,7 @@ public enum RawFormat {
             case SKYPILE -> json(new JsonlReader(TextField.TEXT), rules);
             case STARCODER -> json(new StarcoderReader(rules), rules);
             case JSONL -> json(new JsonlReader(field), rules);
-            case RECORDS -> json(new OrdinaryReader(field), rules);
+            case RECORDS -> json(new GenericReader(field), rules);
             case TXT, TXT_LINES, DOCUMENT, PAGE, OFFICE, WARC -> new PlainTextParser();
             case AUTO -> throw undecided();
         };
@@ -137,7 +137,7 @@ public enum RawFormat {
             case STARCODER -> StarcoderReader.COLUMNS;
             case JSONL, TXT, TXT_LINES, DOCUMENT, PAGE, OFFICE, WARC -> field.columns();
             case RECORDS ->
-                Stream.concat(field.columns().stream(), OrdinaryReader.COLUMNS.stream())
+                Stream.concat(field.columns().stream(), GenericReader.COLUMNS.stream())
                         .distinct()
                         .toList();
             case AUTO -> throw undecided();

@@ -32,7 +32,7 @@ record DatasetCard(List<JsonNode> configs) {
     private static final Pattern CONFIGS = Pattern.compile("(?m)^configs:");
 
     /** Reads a folder's README.md. A header that is not valid YAML is reported and not used. */
-    static DatasetCard in(Path folder, PassedOver passedOver) throws IOException {
+    static DatasetCard in(Path folder, SkippedFiles passedOver) throws IOException {
         Path file = folder.resolve(NAME);
         List<JsonNode> all = new ArrayList<>();
         if (Files.isRegularFile(file) && Files.isReadable(file)) {

@@ -36,12 +36,12 @@ public final class DatasetFolder {
     /** The excluded files, each with its reason. */
     private final Map<Path, String> excluded = new LinkedHashMap<>();
 
-    private final PassedOver skippedFiles;
+    private final SkippedFiles skippedFiles;
     private Split folderSplit = Split.OTHER;
     /** Whether metadata or shard names identify the folder as a data set, rather than keywords alone. */
     private boolean declared;
 
-    private DatasetFolder(PassedOver skippedFiles) {
+    private DatasetFolder(SkippedFiles skippedFiles) {
         this.skippedFiles = skippedFiles;
     }
 
@@ -50,7 +50,7 @@ public final class DatasetFolder {
      *
      * @param skippedFiles collects the other files, and later the files of unused splits
      */
-    public static DatasetFolder of(Path root, PassedOver skippedFiles) throws IOException {
+    public static DatasetFolder of(Path root, SkippedFiles skippedFiles) throws IOException {
         DatasetFolder folder = new DatasetFolder(skippedFiles);
         folder.assign(root, FolderFiles.of(root, ROWS, skippedFiles));
         folder.excluded.forEach(skippedFiles::add);
@@ -62,7 +62,7 @@ public final class DatasetFolder {
      *
      * @param depth 1 for the folder's own files
      */
-    public static List<Path> dataFiles(Path root, int depth, PassedOver skippedFiles) throws IOException {
+    public static List<Path> dataFiles(Path root, int depth, SkippedFiles skippedFiles) throws IOException {
         DatasetFolder folder = new DatasetFolder(skippedFiles);
         List<Path> files = folder.withoutMetadata(FolderFiles.of(root, depth, ROWS, skippedFiles));
         folder.excluded.forEach(skippedFiles::add);
@@ -73,7 +73,7 @@ public final class DatasetFolder {
      * Removes the held-out splits and the metadata from the files of a text corpus, if it is a data set. Other files stay,
      * because a name such as {@code evaluation.md} or {@code test/readme.txt} says nothing about a document.
      */
-    public static List<Path> withoutHeldOut(Path root, List<Path> files, PassedOver skippedFiles) throws IOException {
+    public static List<Path> withoutHeldOut(Path root, List<Path> files, SkippedFiles skippedFiles) throws IOException {
         if (!Files.isDirectory(root)) {
             return files;
         }

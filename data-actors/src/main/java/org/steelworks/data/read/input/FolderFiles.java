@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 public final class FolderFiles {
     /** Metadata files that file managers and archivers create. */
     private static final Set<String> JUNK_NAMES = Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx");
+
     private static final Pattern ARCHIVE = Pattern.compile("(?i)\\.(zip|7z|rar|tar|tgz|tar\\.[a-z0-9]+)\\z");
 
     private static final Pattern OTHER_WORKBOOK = Pattern.compile("(?i)\\.(xls|xlsb|ods|numbers)\\z");
@@ -31,12 +32,12 @@ public final class FolderFiles {
      * @param skippedFiles collects the skipped files
      * @throws NoSuchFileException if the root does not exist
      */
-    public static List<Path> of(Path root, NameRule names, PassedOver skippedFiles) throws IOException {
+    public static List<Path> of(Path root, NameRule names, SkippedFiles skippedFiles) throws IOException {
         return of(root, Integer.MAX_VALUE, names, skippedFiles);
     }
 
     /** Lists the matching files down to {@code depth}. Depth 1 covers only the folder's direct children. */
-    static List<Path> of(Path root, int depth, NameRule names, PassedOver skippedFiles) throws IOException {
+    static List<Path> of(Path root, int depth, NameRule names, SkippedFiles skippedFiles) throws IOException {
         if (!Files.exists(root)) {
             throw new NoSuchFileException(root.toString());
         }

@@ -15,7 +15,7 @@ import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.page.PageEncoding;
 import org.steelworks.data.read.record.RawLine;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
@@ -37,7 +37,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
     private static final String AMBIGUOUS_ENCODING_HINT = "say which with --encoding, or save it as UTF-8";
 
     /** The detection result. */
-    public record Found(RawFormat format, Container container, Encoding encoding) {}
+    public record Detection(RawFormat format, Container container, Encoding encoding) {}
 
     /** Thrown if the file must be skipped. The message gives the reason. */
     public static final class NotRead extends Exception {
@@ -49,10 +49,10 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
     }
 
     /** The result of probing the first records. */
-    private record First(Optional<RawFormat> format, int readable, int unreadable) {}
+    private record Probe(Optional<RawFormat> format, int readable, int unreadable) {}
 
     /** Detects the container and encoding of a file of JSON objects or rows, without inspecting their fields. */
-    public Found ofObjects() throws IOException, NotRead {
+    public Detection ofObjects() throws IOException, NotRead {
         Container first = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
         Encoding encoding = first.isBinaryTable() || first == Container.ARCHIVE
                 ? Encoding.UTF_8
@@ -60,43 +60,45 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         Container container = encoding == Encoding.UTF_8
                 ? first
                 : Container.of(source, path, RawFormat.AUTO, encoding, ReadingRules.CORRECTED);
-        return new Found(RawFormat.RECORDS, container, encoding);
+        return new Detection(RawFormat.RECORDS, container, encoding);
     }
 
-    public Found found() throws IOException, NotRead {
+    public Detection found() throws IOException, NotRead {
         if (hasExactExtension("docx?|odt|rtf|epub|pdf")) {
-            return new Found(RawFormat.OFFICE, Container.OFFICE, Encoding.UTF_8);
+            return new Detection(RawFormat.OFFICE, Container.OFFICE, Encoding.UTF_8);
         }
         Container first = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
         if (first.isBinaryTable()) {
             RawFormat format = first == Container.WORKBOOK ? ofRecords(first, Encoding.UTF_8) : ofTable(first);
-            return new Found(format, first, Encoding.UTF_8);
+            return new Detection(format, first, Encoding.UTF_8);
         }
         if (first == Container.WARC) {
-            return new Found(RawFormat.WARC, first, Encoding.UTF_8);
+            return new Detection(RawFormat.WARC, first, Encoding.UTF_8);
         }
         if (hasExtension("html?|xhtml")) {
             return ofPage();
         }
-        Encoding encoding = first == Container.ARCHIVE ? Encoding.UTF_8 : encoding(UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT);
+        Encoding encoding =
+                first == Container.ARCHIVE ? Encoding.UTF_8 : encoding(UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT);
         Container container = encoding == Encoding.UTF_8
                 ? first
                 : Container.of(source, path, RawFormat.AUTO, encoding, ReadingRules.CORRECTED);
         RawFormat format = ofRecords(container, encoding);
-        return new Found(
+        return new Detection(
                 format,
                 format.isPlainText() ? Container.of(source, path, format, encoding, ReadingRules.CORRECTED) : container,
                 encoding);
     }
 
     /** Detects the encoding of a web page, which may declare it. */
-    public Found ofPage() throws IOException, NotRead {
+    public Detection ofPage() throws IOException, NotRead {
         if (texts.encoding() != null) {
-            return new Found(RawFormat.PAGE, Container.HTML, texts.encoding());
+            return new Detection(RawFormat.PAGE, Container.HTML, texts.encoding());
         }
         try (InputStream in = RawFile.beforeDamage(source, path)) {
             EncodingRule.Decision decision = PageEncoding.decide(in.readNBytes(maxRecordBytes), "");
-            return new Found(RawFormat.PAGE, Container.HTML, decided(decision, UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT));
+            return new Detection(
+                    RawFormat.PAGE, Container.HTML, decided(decision, UNKNOWN_ENCODING_HINT, AMBIGUOUS_ENCODING_HINT));
         }
     }
 
@@ -115,13 +117,15 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         }
     }
 
-    private static Encoding decided(EncodingRule.Decision decision, String unknownHint, String ambiguousHint) throws NotRead {
+    private static Encoding decided(EncodingRule.Decision decision, String unknownHint, String ambiguousHint)
+            throws NotRead {
         if (decision.encoding() != null) {
             return decision.encoding();
         }
         throw new NotRead(
                 decision.candidates().isEmpty()
-                        ? "it is not text, or its encoding is unknown; " + unknownHint + " if it is text, without NUL bytes"
+                        ? "it is not text, or its encoding is unknown; " + unknownHint
+                                + " if it is text, without NUL bytes"
                         : "its encoding is not certain; it may be "
                                 + decision.candidates().stream()
                                         .map(Encoding::key)
@@ -143,7 +147,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         if (hasExtension("txt|text|md|markdown|rst|log|tex|org")) {
             return ofText(container, encoding);
         }
-        First first = first(container, encoding);
+        Probe first = first(container, encoding);
         if (first.format().isPresent()) {
             return first.format().get();
         }
@@ -162,11 +166,12 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
     }
 
     /** Describes the skipped content at the start of a CSV file or workbook, such as title rows and other sheets. */
-    public List<String> notes(Found found) throws IOException {
+    public List<String> notes(Detection found) throws IOException {
         if (found.container() != Container.CSV && found.container() != Container.WORKBOOK) {
             return List.of();
         }
-        Reading reading = Reading.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(found.encoding());
+        ReadOptions reading =
+                ReadOptions.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(found.encoding());
         try (RecordSource records = OpenRecords.open(
                         path, source, found.container(), found.format().columns(field), reading)
                 .records()) {
@@ -180,7 +185,8 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
      * (all lines, in markup files).
      */
     private RawFormat ofText(Container container, Encoding encoding) throws IOException {
-        Reading reading = Reading.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(encoding);
+        ReadOptions reading =
+                ReadOptions.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(encoding);
         boolean markup = !hasExtension("txt|text|log");
         List<RawFormat> formats = new ArrayList<>();
         int objects = 0;
@@ -226,8 +232,9 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
      * Probes the first records. Unreadable records, such as oversized ones, are skipped and counted against a separate
      * limit.
      */
-    private First first(Container container, Encoding encoding) throws IOException {
-        Reading reading = Reading.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(encoding);
+    private Probe first(Container container, Encoding encoding) throws IOException {
+        ReadOptions reading =
+                ReadOptions.whole(maxRecordBytes, ReadingRules.CORRECTED).withEncoding(encoding);
         List<String> columns =
                 container == Container.CSV || container == Container.WORKBOOK ? field.columns() : List.of();
         int readable = 0;
@@ -242,10 +249,10 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
                     unreadable++;
                 }
                 if (format.isPresent() || Math.max(readable, unreadable) == FormatDetection.MAX_PROBE_RECORDS) {
-                    return new First(format, readable, unreadable);
+                    return new Probe(format, readable, unreadable);
                 }
             }
         }
-        return new First(Optional.empty(), readable, unreadable);
+        return new Probe(Optional.empty(), readable, unreadable);
     }
 }

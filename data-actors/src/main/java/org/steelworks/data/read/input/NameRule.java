@@ -60,7 +60,8 @@ public record NameRule(List<String> parts, boolean anywhere) {
             return "contain " + String.join(", ", parts);
         }
         List<String> plain = parts.stream()
-                .filter(part -> COMPRESSION_SUFFIXES.stream().noneMatch(compression -> !compression.isEmpty() && part.endsWith(compression)))
+                .filter(part -> COMPRESSION_SUFFIXES.stream()
+                        .noneMatch(compression -> !compression.isEmpty() && part.endsWith(compression)))
                 .toList();
         return "end in " + String.join(", ", plain) + " (also compressed as .gz, .zst, .bz2, .xz or .zip)";
     }

@@ -17,7 +17,7 @@ import org.steelworks.data.read.OpenRecords;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
@@ -69,7 +69,7 @@ public final class RowFile {
             throw new DamagedInput(path + " is a Git LFS pointer instead of the data; run git lfs pull in its folder");
         }
         try {
-            FormatScan.Found found =
+            FormatScan.Detection found =
                     new FormatScan(name, path, TextField.TEXT, TextFiles.DEFAULT, MAX_ROW_BYTES).ofObjects();
             String lowerName = name.toLowerCase(Locale.ROOT);
             Container container = found.container();
@@ -108,7 +108,8 @@ public final class RowFile {
     /** Reads at most {@code limit} rows, and returns the number read. */
     public long forFirst(long limit, Rows rows) throws IOException {
         long count = 0;
-        Reading reading = Reading.whole(MAX_ROW_BYTES, ReadingRules.CORRECTED).withEncoding(encoding);
+        ReadOptions reading =
+                ReadOptions.whole(MAX_ROW_BYTES, ReadingRules.CORRECTED).withEncoding(encoding);
         OpenRecords open = OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, reading);
         try (RecordSource records = open.records()) {
             source = records;

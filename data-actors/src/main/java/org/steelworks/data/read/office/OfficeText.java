@@ -63,7 +63,8 @@ public record OfficeText(String text, List<String> losses) {
         }
         List<String> reportedLosses = new ArrayList<>(losses.subList(0, Math.min(losses.size(), MAX_LOSSES)));
         if (losses.size() > MAX_LOSSES) {
-            reportedLosses.add((losses.size() - MAX_LOSSES) + " more parts were left out; download or export the file again");
+            reportedLosses.add(
+                    (losses.size() - MAX_LOSSES) + " more parts were left out; download or export the file again");
         }
         return new OfficeText(text, reportedLosses);
     }

@@ -114,7 +114,8 @@ final class PdfPages extends PDFTextStripper {
         }
         boolean rotated = page.getRotation() % 180 != 0;
         pages.add(new PdfLine.Page(
-                lines, rotated ? page.getCropBox().getWidth() : page.getCropBox().getHeight()));
+                lines,
+                rotated ? page.getCropBox().getWidth() : page.getCropBox().getHeight()));
         progress.run();
     }
 

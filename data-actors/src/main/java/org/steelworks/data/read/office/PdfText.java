@@ -90,8 +90,7 @@ final class PdfText {
         for (int i = 0; i < lines.size(); i++) {
             PdfLine line = lines.get(i);
             float margin = line.right();
-            for (PdfLine b :
-                    lines.subList(Math.max(0, i - NEIGHBOURS), Math.min(lines.size(), i + NEIGHBOURS + 1))) {
+            for (PdfLine b : lines.subList(Math.max(0, i - NEIGHBOURS), Math.min(lines.size(), i + NEIGHBOURS + 1))) {
                 if (Math.abs(b.left() - line.left()) < 4 * line.size() && isSameSize(line, b)) {
                     margin = Math.max(margin, b.right());
                 }

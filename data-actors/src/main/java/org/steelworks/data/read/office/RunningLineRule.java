@@ -83,7 +83,8 @@ final class RunningLineRule {
         Set<PdfLine> running = Collections.newSetFromMap(new IdentityHashMap<>());
         for (List<Row> edge : edges) {
             edge.stream()
-                    .takeWhile(row -> isRunning(row) || (row.apart() && !isLarge(row) && isOnMostPages(rows("running", row))))
+                    .takeWhile(row ->
+                            isRunning(row) || (row.apart() && !isLarge(row) && isOnMostPages(rows("running", row))))
                     .forEach(row -> running.addAll(row.lines()));
         }
         return running;
@@ -111,7 +112,9 @@ final class RunningLineRule {
                 && !isLarge(row)
                 && row.keys().stream()
                         .anyMatch(key -> key.startsWith("+") && rows(key, row) > 2 && isOnMostPages(rows(key, row)));
-        return numbered || isOnMostPages(repeats) || (repeats > 1 && row.rank() == 0 && (repeats > 2 || printedPages <= 5));
+        return numbered
+                || isOnMostPages(repeats)
+                || (repeats > 1 && row.rank() == 0 && (repeats > 2 || printedPages <= 5));
     }
 
     private boolean isOnMostPages(int rows) {

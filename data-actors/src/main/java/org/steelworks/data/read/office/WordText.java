@@ -77,7 +77,8 @@ final class WordText implements XmlEvents {
         if (parts.has(relationships)) {
             for (Element relationship : parts.tree(relationships).select("*|Relationship")) {
                 String type = relationship.attr("Type");
-                related.put(type.substring(type.lastIndexOf('/') + 1), ZipParts.resolve(part, relationship.attr("Target")));
+                related.put(
+                        type.substring(type.lastIndexOf('/') + 1), ZipParts.resolve(part, relationship.attr("Target")));
             }
         }
         return related;

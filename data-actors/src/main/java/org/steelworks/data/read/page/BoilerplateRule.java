@@ -57,7 +57,7 @@ final class BoilerplateRule {
      * @param before the number of prose characters before the element
      * @param page the counts for the whole page
      */
-    record Place(boolean inArticle, boolean inSection, int before, Measure page) {}
+    record Position(boolean inArticle, boolean inSection, int before, Measure page) {}
 
     private BoilerplateRule() {}
 
@@ -65,7 +65,7 @@ final class BoilerplateRule {
         return element.nameIs("nav") || element.attr("role").equals("navigation");
     }
 
-    static boolean matches(Element element, Measure measure, Place position) {
+    static boolean matches(Element element, Measure measure, Position position) {
         String tag = element.normalName();
         if (tag.equals("a")) {
             return element.attr("href").startsWith("#")
@@ -109,11 +109,12 @@ final class BoilerplateRule {
         return CONTAINERS.contains(tag)
                 && measure.landmarks() == 0
                 && !hasOnlyTitle
-                && (isNamed(element, measure, position) || (!position.inArticle() && isUnnamed(element, measure, position)));
+                && (isNamed(element, measure, position)
+                        || (!position.inArticle() && isUnnamed(element, measure, position)));
     }
 
     /** A wrapper with a misleading name, or an element whose end tag is missing. */
-    private static boolean isMostOfPage(Measure measure, Place position) {
+    private static boolean isMostOfPage(Measure measure, Position position) {
         return measure.prose() > NOTICE_CHARACTERS
                 && measure.prose() * 3L > position.page().prose() * 2L
                 && measure.landmarks() == position.page().landmarks();
@@ -146,7 +147,7 @@ final class BoilerplateRule {
         return measure.links() > 0 && measure.linked() * 2L >= measure.text();
     }
 
-    private static boolean isNamed(Element element, Measure measure, Place position) {
+    private static boolean isNamed(Element element, Measure measure, Position position) {
         if (element.attributesSize() == 0 || (element.nameIs("span") && position.inArticle())) {
             return false;
         }
@@ -176,7 +177,10 @@ final class BoilerplateRule {
                     && words.stream().allMatch(word -> NOTICE_NAMES.contains(word) || FRAME_NAMES.contains(word))) {
                 return true;
             }
-            if (words.equals(List.of("header")) && position.before() == 0 && !position.inSection() && measure.links() > 0) {
+            if (words.equals(List.of("header"))
+                    && position.before() == 0
+                    && !position.inSection()
+                    && measure.links() > 0) {
                 return true;
             }
         }
@@ -196,7 +200,7 @@ final class BoilerplateRule {
     /**
      * Detects menus, cookie notices and copyright lines that lack a descriptive name, at the start or end of a page.
      */
-    private static boolean isUnnamed(Element element, Measure measure, Place position) {
+    private static boolean isUnnamed(Element element, Measure measure, Position position) {
         int after = position.page().prose() - position.before() - measure.prose();
         if (measure.text() == 0 || element.nameIs("span") || position.before() + after == 0) {
             return false;

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import org.jsoup.nodes.Element;
 import org.jsoup.nodes.Node;
 import org.jsoup.nodes.TextNode;
-import org.steelworks.data.read.page.BoilerplateRule.Place;
+import org.steelworks.data.read.page.BoilerplateRule.Position;
 
 /**
  * The main content of a page, without boilerplate.
@@ -30,7 +30,7 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
     private static final Set<String> SECTIONS = Set.of("section", "blockquote", "figure");
     private static final Set<String> CODE = Set.of("pre", "code", "math");
 
-    private record Visit(Element element, Place position, boolean inMain, int depth) {}
+    private record Visit(Element element, Position position, boolean inMain, int depth) {}
 
     static MainContent of(Element body, Predicate<Element> hidden, Measures measures) {
         Set<Element> boilerplate = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -38,15 +38,15 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
         List<Element> titles = new ArrayList<>();
         List<Element> articles = new ArrayList<>();
         Deque<Visit> open = new ArrayDeque<>();
-        open.push(new Visit(body, new Place(false, false, 0, measures.of(body)), false, 0));
+        open.push(new Visit(body, new Position(false, false, 0, measures.of(body)), false, 0));
         int dropped = 0;
         while (!open.isEmpty()) {
             Visit visit = open.pop();
             Element element = visit.element();
-            Place at = visit.position();
+            Position at = visit.position();
             // Boilerplate before an element does not count as prose before it.
             Measures.Measure rest = at.page().plus(new Measures.Measure(-dropped, 0, 0, 0, 0, 0, 0, 0));
-            Place position = new Place(at.inArticle(), at.inSection(), at.before() - dropped, rest);
+            Position position = new Position(at.inArticle(), at.inSection(), at.before() - dropped, rest);
             if (visit.depth() > 0 && BoilerplateRule.matches(element, measures.of(element), position)) {
                 boilerplate.add(element);
                 dropped += measures.of(element).prose();
@@ -82,8 +82,8 @@ record MainContent(List<Element> roots, Predicate<Element> skipped, boolean hasO
             if (node instanceof TextNode words && !element.nameIs("a")) {
                 before += Measures.visible(words.getWholeText());
             } else if (node instanceof Element child && !hidden.test(child)) {
-                Place position =
-                        new Place(inArticle, inSection, before, parent.position().page());
+                Position position = new Position(
+                        inArticle, inSection, before, parent.position().page());
                 children.add(new Visit(child, position, inMain, parent.depth() + 1));
                 before += measures.of(child).prose();
             }

@@ -38,11 +38,11 @@ final class PageWriter implements NodeFilter {
      * @param flat whether it stays on one line
      * @param listed whether it is inside of a list item
      */
-    private record Open(int from, boolean verbatim, boolean flat, boolean listed) {}
+    private record OpenElement(int from, boolean verbatim, boolean flat, boolean listed) {}
 
     private final Predicate<Element> skipped;
     private final PlainLayout text = new PlainLayout();
-    private final Deque<Open> open = new ArrayDeque<>();
+    private final Deque<OpenElement> open = new ArrayDeque<>();
     /** The next number of each open numbered list. */
     private final Deque<Integer> numbers = new ArrayDeque<>();
     /** The length of the text where the content of the latest list item begins. */
@@ -50,7 +50,7 @@ final class PageWriter implements NodeFilter {
 
     private PageWriter(Predicate<Element> skipped) {
         this.skipped = skipped;
-        open.push(new Open(0, false, false, false));
+        open.push(new OpenElement(0, false, false, false));
     }
 
     static String write(List<Element> roots, Predicate<Element> skipped) {
@@ -64,7 +64,7 @@ final class PageWriter implements NodeFilter {
 
     @Override
     public FilterResult head(Node node, int depth) {
-        Open outer = open.element();
+        OpenElement outer = open.element();
         if (node instanceof TextNode words) {
             if (outer.verbatim()) {
                 text.verbatim(words.getWholeText());
@@ -88,7 +88,7 @@ final class PageWriter implements NodeFilter {
     @Override
     public FilterResult tail(Node node, int depth) {
         if (node instanceof Element element) {
-            Open closed = open.pop();
+            OpenElement closed = open.pop();
             switch (element.normalName()) {
                 case "sup" -> text.script(closed.from(), '^');
                 case "sub" -> text.script(closed.from(), '_');
@@ -114,7 +114,7 @@ final class PageWriter implements NodeFilter {
         return FilterResult.CONTINUE;
     }
 
-    private void formula(String formula, Open outer) {
+    private void formula(String formula, OpenElement outer) {
         boolean ownLine = formula.startsWith("$$") && !outer.flat();
         if (ownLine) {
             text.line();
@@ -125,7 +125,7 @@ final class PageWriter implements NodeFilter {
         }
     }
 
-    private void begin(Element element, Open outer) {
+    private void begin(Element element, OpenElement outer) {
         String tag = element.normalName();
         separate(element, outer);
         if (tag.equals("br") && outer.flat()) {
@@ -146,7 +146,7 @@ final class PageWriter implements NodeFilter {
         if (cell && !value) {
             text.line();
         }
-        open.push(new Open(
+        open.push(new OpenElement(
                 text.length(),
                 outer.verbatim()
                         || tag.equals("pre")
@@ -155,7 +155,7 @@ final class PageWriter implements NodeFilter {
                 outer.listed() || tag.equals("li")));
     }
 
-    private void separate(Element element, Open outer) {
+    private void separate(Element element, OpenElement outer) {
         String tag = element.normalName();
         boolean paragraph = PARAGRAPHS.contains(tag);
         if ((!paragraph && !LINES.contains(tag)) || (text.length() == itemFrom && !tag.equals("li"))) {

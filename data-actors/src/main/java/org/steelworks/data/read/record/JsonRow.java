@@ -38,7 +38,8 @@ public record JsonRow(JsonNode object, String problem) {
         } catch (JsonProcessingException e) {
             JsonLocation at = e.getLocation();
             String where = at == null ? "" : " at column " + at.getColumnNr();
-            return new JsonRow(null, "the record is not one JSON object" + where + ": " + errorMessage(e) + advice(json));
+            return new JsonRow(
+                    null, "the record is not one JSON object" + where + ": " + errorMessage(e) + advice(json));
         }
         return record.isObject() || alsoAccepted.test(record)
                 ? new JsonRow(record, "")

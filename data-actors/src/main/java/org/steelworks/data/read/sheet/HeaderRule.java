@@ -7,7 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /** Decides which of a table's first rows is its header. Titles and notes may be above it. */
 final class HeaderRule {
@@ -55,7 +55,7 @@ final class HeaderRule {
         return layout.knownNames()
                 .applyAsInt(row.cells().values().stream()
                         .filter(cell -> cell.length() <= MAX_NAME_LENGTH)
-                        .map(PlainKeys::normalize)
+                        .map(NormalizedKeys::normalize)
                         .collect(Collectors.toSet()));
     }
 
@@ -66,7 +66,8 @@ final class HeaderRule {
         header.cells().forEach((column, cell) -> {
             String name = cell.replace("\uFEFF", "").replace('\u00A0', ' ').strip();
             if (!name.isEmpty()) {
-                names.put(column, seen.add(PlainKeys.normalize(name)) ? name : name + " (" + unnamed(column) + ")");
+                names.put(
+                        column, seen.add(NormalizedKeys.normalize(name)) ? name : name + " (" + unnamed(column) + ")");
             }
         });
         return names;

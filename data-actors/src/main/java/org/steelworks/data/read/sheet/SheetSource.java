@@ -173,7 +173,8 @@ public final class SheetSource implements RecordSource {
         String messagePrefix = "has " + (known ? row.width() : row.cells().lastKey() + 1) + " fields, ";
         if (header == null) {
             return overflows || (known && row.width() < width)
-                    ? messagePrefix + "a row is " + String.join(", ", names.values()) + ", or the first row names the columns"
+                    ? messagePrefix + "a row is " + String.join(", ", names.values())
+                            + ", or the first row names the columns"
                     : "";
         }
         return overflows || (layout.exact() && row.width() != width)

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
-import org.steelworks.data.read.format.OrdinaryReader;
-import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.data.read.format.GenericReader;
+import org.steelworks.text.chat.NormalizedKeys;
 
 /**
  * The expected layout of a CSV file or worksheet.
@@ -19,10 +19,10 @@ import org.steelworks.text.chat.PlainKeys;
 public record TableLayout(ToIntFunction<Set<String>> knownNames, List<String> withoutHeader, boolean exact) {
     /** A table of texts or conversations, in the usual columns or in the given ones. */
     public static TableLayout ofTexts(Collection<String> columns) {
-        Set<String> named = columns.stream().map(PlainKeys::normalize).collect(Collectors.toSet());
+        Set<String> named = columns.stream().map(NormalizedKeys::normalize).collect(Collectors.toSet());
         return new TableLayout(
                 names -> (int) names.stream()
-                        .filter(name -> named.contains(name) || OrdinaryReader.isKnown(name))
+                        .filter(name -> named.contains(name) || GenericReader.isKnown(name))
                         .count(),
                 List.of(),
                 false);

@@ -84,7 +84,8 @@ public final class WorkbookSource implements RecordSource {
                 !layout.exact() && known.keySet().stream().anyMatch(tab -> Split.of(tab.name()) == Split.TRAIN);
         known.forEach((tab, names) -> {
             if (hasTrain && Split.of(tab.name()).isHeldOut()) {
-                notes.add("skipped " + sheetLabel(tab.name()) + ": it is held out; save it as a separate file to use it");
+                notes.add(
+                        "skipped " + sheetLabel(tab.name()) + ": it is held out; save it as a separate file to use it");
             } else if (names < needed || (needed == 0 && !waiting.isEmpty())) {
                 notes.add("skipped " + sheetLabel(tab.name()) + ": it has no header with the expected column names");
             } else {
@@ -94,7 +95,8 @@ public final class WorkbookSource implements RecordSource {
         if (waiting.size() > 1) {
             notes.add("read "
                     + String.join(
-                            ", ", waiting.stream().map(tab -> sheetLabel(tab.name())).toList()));
+                            ", ",
+                            waiting.stream().map(tab -> sheetLabel(tab.name())).toList()));
         }
         if (book.hasCommentsOrImages()) {
             notes.add("skipped its comments and images");

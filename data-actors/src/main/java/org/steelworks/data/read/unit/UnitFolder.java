@@ -103,7 +103,8 @@ public record UnitFolder(Path folder) {
 
     /** The temporary path of a unit's output file while an attempt writes it. */
     public Path tempFile(int unit, Part part, String attempt) {
-        return folder.resolve("unit-%08d.%s.%s".formatted(unit, part.name().toLowerCase(Locale.ROOT), attempt) + TEMP_SUFFIX);
+        return folder.resolve(
+                "unit-%08d.%s.%s".formatted(unit, part.name().toLowerCase(Locale.ROOT), attempt) + TEMP_SUFFIX);
     }
 
     Path ledger() {

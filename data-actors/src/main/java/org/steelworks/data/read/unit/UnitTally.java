@@ -75,8 +75,10 @@ public record UnitTally(
         Map<String, Long> limited = new TreeMap<>();
         // The map is null in tallies stored by an earlier version.
         (counts == null ? Map.<String, Long>of() : new TreeMap<>(counts))
-                .forEach((name, count) ->
-                        limited.merge(limited.size() < MAX_FIELD_NAMES || limited.containsKey(name) ? name : OTHERS, count, Long::sum));
+                .forEach((name, count) -> limited.merge(
+                        limited.size() < MAX_FIELD_NAMES || limited.containsKey(name) ? name : OTHERS,
+                        count,
+                        Long::sum));
         return limited;
     }
 

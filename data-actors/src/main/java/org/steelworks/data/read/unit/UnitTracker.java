@@ -22,7 +22,7 @@ public final class UnitTracker {
     private final String owner;
     private final Deque<Integer> waiting = new ArrayDeque<>();
     private final Map<Integer, Integer> failures = new HashMap<>();
-    private final Map<String, Deal> working = new LinkedHashMap<>();
+    private final Map<String, Assignment> working = new LinkedHashMap<>();
     /** The number of running units on each node that accepts work. */
     private final Map<String, Integer> open = new TreeMap<>();
 
@@ -38,7 +38,7 @@ public final class UnitTracker {
      *
      * @param attempt an ID that is unique across all attempts and units
      */
-    public record Deal(int unit, String node, String attempt) {}
+    public record Assignment(int unit, String node, String attempt) {}
 
     /**
      * @param owner the prefix of attempt IDs, which must be unique among the plan's trackers
@@ -87,8 +87,8 @@ public final class UnitTracker {
     }
 
     /** Assigns queued units to nodes with free capacity, least busy first, and marks them as running. */
-    public List<Deal> assign() {
-        List<Deal> assignments = new ArrayList<>();
+    public List<Assignment> assign() {
+        List<Assignment> assignments = new ArrayList<>();
         while (!waiting.isEmpty()) {
             String node = open.entrySet().stream()
                     .filter(entry -> entry.getValue() < limits.getOrDefault(entry.getKey(), maxPerNode))
@@ -99,7 +99,7 @@ public final class UnitTracker {
                 break;
             }
             attempts++;
-            Deal assignment = new Deal(waiting.removeFirst(), node, owner + "-" + attempts);
+            Assignment assignment = new Assignment(waiting.removeFirst(), node, owner + "-" + attempts);
             working.put(assignment.attempt(), assignment);
             open.merge(node, 1, Integer::sum);
             assignments.add(assignment);
@@ -141,7 +141,7 @@ public final class UnitTracker {
     }
 
     private OptionalInt end(String attempt) {
-        Deal assignment = working.remove(attempt);
+        Assignment assignment = working.remove(attempt);
         if (assignment == null) {
             return OptionalInt.empty();
         }
@@ -151,13 +151,13 @@ public final class UnitTracker {
 
     /** The unit of a running attempt. */
     public OptionalInt unit(String attempt) {
-        Deal assignment = working.get(attempt);
+        Assignment assignment = working.get(attempt);
         return assignment == null ? OptionalInt.empty() : OptionalInt.of(assignment.unit());
     }
 
     /** The node of a running attempt, or null. */
     public String node(String attempt) {
-        Deal assignment = working.get(attempt);
+        Assignment assignment = working.get(attempt);
         return assignment == null ? null : assignment.node();
     }
 
@@ -168,7 +168,7 @@ public final class UnitTracker {
 
     /** The number of nodes with running units. */
     public long busyNodes() {
-        return working.values().stream().map(Deal::node).distinct().count();
+        return working.values().stream().map(Assignment::node).distinct().count();
     }
 
     /** Whether units are queued but no node accepts work. */

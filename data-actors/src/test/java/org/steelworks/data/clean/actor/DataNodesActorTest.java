@@ -38,8 +38,8 @@ import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.ProgressListener;
-import org.steelworks.data.clean.flow.ProgressListener.NodeNews;
-import org.steelworks.data.clean.flow.ProgressListener.What;
+import org.steelworks.data.clean.flow.ProgressListener.EventType;
+import org.steelworks.data.clean.flow.ProgressListener.NodeEvent;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.unit.DurableStore;
@@ -64,7 +64,7 @@ class DataNodesActorTest {
     Path temp;
 
     private ActorTestKit kit;
-    private final List<NodeNews> nodeEvents = Collections.synchronizedList(new ArrayList<>());
+    private final List<NodeEvent> nodeEvents = Collections.synchronizedList(new ArrayList<>());
     private final List<PrepareProgress> progressUpdates = Collections.synchronizedList(new ArrayList<>());
     private final ProgressListener listener = new ProgressListener() {
         @Override
@@ -73,7 +73,7 @@ class DataNodesActorTest {
         }
 
         @Override
-        public void node(NodeNews event) {
+        public void node(NodeEvent event) {
             nodeEvents.add(event);
         }
     };
@@ -113,7 +113,7 @@ class DataNodesActorTest {
     }
 
     private Map<String, String> referenceResult() throws Exception {
-        CleaningEnd.of(PrepareRun.start(spec("whole"), kit.system(), ProgressListener.NONE));
+        PrepareResults.of(PrepareRun.start(spec("whole"), kit.system(), ProgressListener.NONE));
         return result("whole");
     }
 
@@ -122,7 +122,7 @@ class DataNodesActorTest {
     }
 
     private Map<String, String> result(String out) throws IOException {
-        return CleaningEnd.files(temp.resolve(out));
+        return PrepareResults.files(temp.resolve(out));
     }
 
     private ActorRef<UnitHost.Command> host(int threads) {
@@ -149,13 +149,17 @@ class DataNodesActorTest {
             host(1 + i);
         }
 
-        PrepareReport report = CleaningEnd.of(onNodes("out"));
+        PrepareReport report = PrepareResults.of(onNodes("out"));
 
         assertThat(result("out")).isEqualTo(referenceResult());
         assertThat(report.total().quarantined()).isEqualTo(36);
-        assertThat(progressUpdates.get(progressUpdates.size() - 1).bytesDone()).isEqualTo(progressUpdates.get(0).bytesTotal());
+        assertThat(progressUpdates.get(progressUpdates.size() - 1).bytesDone())
+                .isEqualTo(progressUpdates.get(0).bytesTotal());
         assertThat(progressUpdates).extracting(PrepareProgress::nodes).contains(hosts);
-        assertThat(nodeEvents).extracting(NodeNews::type).containsOnly(What.JOINED).hasSize(hosts);
+        assertThat(nodeEvents)
+                .extracting(NodeEvent::type)
+                .containsOnly(EventType.JOINED)
+                .hasSize(hosts);
     }
 
     @Test
@@ -171,10 +175,10 @@ class DataNodesActorTest {
         attempt(first.order());
         first.replyTo().tell(new UnitReport.Failed(first.order().attempt(), "from the grave"));
         host(2);
-        CleaningEnd.of(run);
+        PrepareResults.of(run);
 
         assertThat(result("out")).isEqualTo(referenceResult());
-        assertThat(nodeEvents).extracting(NodeNews::type).doesNotContain(What.FAILED);
+        assertThat(nodeEvents).extracting(NodeEvent::type).doesNotContain(EventType.FAILED);
         Map<String, String> before = result("out");
         assertThatThrownBy(() -> attempt(second.order())).isInstanceOf(CompletionException.class);
         assertThat(result("out")).isEqualTo(before);
@@ -182,8 +186,8 @@ class DataNodesActorTest {
 
     private long moved() {
         return List.copyOf(nodeEvents).stream()
-                .filter(event ->
-                        event.type() == What.MOVED && event.reason().english().contains("is done elsewhere"))
+                .filter(event -> event.type() == EventType.MOVED
+                        && event.reason().english().contains("is done elsewhere"))
                 .count();
     }
 
@@ -218,17 +222,19 @@ class DataNodesActorTest {
         Awaitility.await()
                 .atMost(WAIT)
                 .until(() -> !progressUpdates.isEmpty()
-                        && progressUpdates.get(progressUpdates.size() - 1)
+                        && progressUpdates
+                                .get(progressUpdates.size() - 1)
                                 .heldUp()
                                 .english()
                                 .contains("this node: the input file x is missing there"));
         assertThat(progressUpdates.get(0).heldUp().english()).startsWith("the job waits for a data node");
-        assertThat(nodeEvents).extracting(NodeNews::type).contains(What.REFUSED, What.MOVED);
+        assertThat(nodeEvents).extracting(NodeEvent::type).contains(EventType.REFUSED, EventType.MOVED);
 
         host(2);
-        CleaningEnd.of(run);
+        PrepareResults.of(run);
 
-        assertThat(progressUpdates.get(progressUpdates.size() - 1).heldUp().english()).isEmpty();
+        assertThat(progressUpdates.get(progressUpdates.size() - 1).heldUp().english())
+                .isEmpty();
         assertThat(result("out")).isEqualTo(referenceResult());
     }
 
@@ -247,17 +253,17 @@ class DataNodesActorTest {
     void shouldFailWhenAUnitFailsAgainAndAgain() {
         registerStubHost(attempt -> new UnitReport.Failed(attempt, "the disk is full"));
 
-        assertThatThrownBy(() -> CleaningEnd.of(onNodes("out")))
+        assertThatThrownBy(() -> PrepareResults.of(onNodes("out")))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("failed 3 times: the disk is full");
-        assertThat(nodeEvents).extracting(NodeNews::type).contains(What.FAILED);
+        assertThat(nodeEvents).extracting(NodeEvent::type).contains(EventType.FAILED);
     }
 
     @Test
     void shouldRejectACompletionWithoutOutputFiles() {
         registerStubHost(attempt -> new UnitReport.Done(attempt, UnitTally.NONE));
 
-        assertThatThrownBy(() -> CleaningEnd.of(onNodes("out")))
+        assertThatThrownBy(() -> PrepareResults.of(onNodes("out")))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("the output path must lead to the same files on all data nodes");
     }
@@ -271,7 +277,7 @@ class DataNodesActorTest {
         run.stop();
 
         fakeHost.expectTerminated(order.replyTo(), WAIT);
-        assertThatThrownBy(() -> CleaningEnd.of(run))
+        assertThatThrownBy(() -> PrepareResults.of(run))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("was stopped");
     }
@@ -283,7 +289,7 @@ class DataNodesActorTest {
         UnitOrder order = order(fakeHost).order();
         // Stop the run, so that the host receives only the test's orders.
         run.stop();
-        assertThatThrownBy(() -> CleaningEnd.of(run)).hasMessageContaining("was stopped");
+        assertThatThrownBy(() -> PrepareResults.of(run)).hasMessageContaining("was stopped");
         ActorRef<UnitHost.Command> host = host(1);
         TestProbe<UnitReport> requester = kit.createTestProbe(UnitReport.class);
         UnitHost.Do request = new UnitHost.Do(order, requester.getRef());
@@ -314,7 +320,7 @@ class DataNodesActorTest {
         PrepareRun run = onNodes("out");
         UnitOrder order = order(fakeHost).order();
         run.stop();
-        assertThatThrownBy(() -> CleaningEnd.of(run)).hasMessageContaining("was stopped");
+        assertThatThrownBy(() -> PrepareResults.of(run)).hasMessageContaining("was stopped");
         ActorRef<UnitHost.Command> host = host(1);
         Path input = Path.of(order.piece().path());
 
@@ -332,7 +338,7 @@ class DataNodesActorTest {
         PrepareRun run = onNodes("out");
         UnitOrder order = order(fakeHost).order();
         run.stop();
-        assertThatThrownBy(() -> CleaningEnd.of(run)).hasMessageContaining("was stopped");
+        assertThatThrownBy(() -> PrepareResults.of(run)).hasMessageContaining("was stopped");
         UnitOrder.Rules rules = order.rules();
         UnitOrder.Rules other = new UnitOrder.Rules(
                 rules.recipe(),
@@ -385,7 +391,7 @@ class DataNodesActorTest {
                 DispatcherSelector.blocking());
         kit.system().receptionist().tell(Receptionist.register(UnitHost.KEY, dying));
 
-        CleaningEnd.of(PrepareRun.onDataNodes(spec, RECIPE, PrepareSteps.IN_PROCESS, kit.system(), listener));
+        PrepareResults.of(PrepareRun.onDataNodes(spec, RECIPE, PrepareSteps.IN_PROCESS, kit.system(), listener));
 
         assertThat(lost).isCompletedWithValueMatching(task -> task.stage().size() == 5);
         assertThat(nodeEvents)

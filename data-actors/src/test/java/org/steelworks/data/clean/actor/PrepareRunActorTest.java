@@ -194,15 +194,15 @@ class PrepareRunActorTest {
     }
 
     private static PrepareReport run(PrepareSpec spec) throws Exception {
-        return CleaningEnd.of(PrepareRun.start(spec, KIT.system(), ProgressListener.NONE));
+        return PrepareResults.of(PrepareRun.start(spec, KIT.system(), ProgressListener.NONE));
     }
 
     private static PrepareReport run(PrepareSpec spec, UnitStore store) throws Exception {
-        return CleaningEnd.of(PrepareRun.start(spec, KIT.system(), ProgressListener.NONE, store, System::nanoTime));
+        return PrepareResults.of(PrepareRun.start(spec, KIT.system(), ProgressListener.NONE, store, System::nanoTime));
     }
 
     private Map<String, String> result(String out) throws IOException {
-        return CleaningEnd.files(temp.resolve(out));
+        return PrepareResults.files(temp.resolve(out));
     }
 
     @Test
@@ -296,7 +296,7 @@ class PrepareRunActorTest {
         PrepareSpec spec = spec("out", 1, 2000);
         assertThatThrownBy(() -> run(spec, new DyingStore(30))).isInstanceOf(PrepareFailure.class);
         List<PrepareProgress> seen = new ArrayList<>();
-        CleaningEnd.of(PrepareRun.start(spec, KIT.system(), seen::add));
+        PrepareResults.of(PrepareRun.start(spec, KIT.system(), seen::add));
 
         assertThat(seen.get(0).unitsDone()).isPositive();
         PrepareProgress last = seen.get(seen.size() - 1);
@@ -462,7 +462,8 @@ class PrepareRunActorTest {
 
     private static List<String> notices(PrepareSpec spec) throws Exception {
         List<String> notices = new CopyOnWriteArrayList<>();
-        CleaningEnd.of(PrepareRun.start(spec, KIT.system(), ProgressListener.of(notices::add, ProgressListener.NONE)));
+        PrepareResults.of(
+                PrepareRun.start(spec, KIT.system(), ProgressListener.of(notices::add, ProgressListener.NONE)));
         return notices;
     }
 
@@ -561,7 +562,7 @@ class PrepareRunActorTest {
             }
         };
 
-        assertThatThrownBy(() -> CleaningEnd.of(PrepareRun.start(spec, KIT.system(), exchanging)))
+        assertThatThrownBy(() -> PrepareResults.of(PrepareRun.start(spec, KIT.system(), exchanging)))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageStartingWith("the model file " + model + " was changed during the job")
                 .hasMessageContaining("restore it and start again");
@@ -643,7 +644,7 @@ class PrepareRunActorTest {
                 }
             });
         }
-        assertThatThrownBy(() -> CleaningEnd.of(run[0]))
+        assertThatThrownBy(() -> PrepareResults.of(run[0]))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("was stopped");
         assertThat(units.get()).isLessThan(50);
@@ -699,7 +700,7 @@ class PrepareRunActorTest {
     @Test
     void shouldRefuseASecondRunIntoTheSameFolder() throws Exception {
         AtomicBoolean refused = new AtomicBoolean();
-        CleaningEnd.of(PrepareRun.start(spec("out", 1, 2000), KIT.system(), progress -> {
+        PrepareResults.of(PrepareRun.start(spec("out", 1, 2000), KIT.system(), progress -> {
             if (!refused.get()) {
                 assertThatThrownBy(() -> run(spec("out", 1, 2000)))
                         .isInstanceOf(PrepareFailure.class)
@@ -750,8 +751,8 @@ class PrepareRunActorTest {
                 store.remainingOperations.set(10);
             }
         };
-        assertThatThrownBy(
-                        () -> CleaningEnd.of(PrepareRun.start(spec, KIT.system(), limiting, store, System::nanoTime)))
+        assertThatThrownBy(() ->
+                        PrepareResults.of(PrepareRun.start(spec, KIT.system(), limiting, store, System::nanoTime)))
                 .hasMessageContaining("cannot be published");
         assertThat(work.toFile().list())
                 .noneMatch(name -> name.contains("signatures"))

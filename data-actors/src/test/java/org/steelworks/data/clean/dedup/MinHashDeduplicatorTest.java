@@ -10,7 +10,7 @@ import org.steelworks.text.PerplexityCases;
 import org.steelworks.text.piece.SentencePieces;
 
 final class MinHashDeduplicatorTest {
-    private final Comparison comparison = new Comparison(true, "");
+    private final TextNormalizer comparison = new TextNormalizer(true, "");
     private final MinHashBands bands = new MinHashBands(6, 2, 3);
 
     @Test

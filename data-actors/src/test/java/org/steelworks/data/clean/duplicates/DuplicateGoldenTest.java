@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.data.clean.Likeness;
-import org.steelworks.data.clean.dedup.Comparison;
 import org.steelworks.data.clean.dedup.SimHashDeduplicator;
+import org.steelworks.data.clean.dedup.TextNormalizer;
 
 /** Compares SimHashes and decisions with Data-Juicer's, with and without the last shingle. */
 @Tag("goldens")
@@ -77,7 +77,8 @@ final class DuplicateGoldenTest {
             List<String> expected = new ArrayList<>();
             testCase.get("expected").forEach(n -> expected.add(n.get("text").asText()));
             Path caseFolder = Files.createDirectory(folder.resolve("case-" + passed));
-            List<Boolean> keeps = Searches.kept(documents, List.of(simHash(tokens, true, ignored)), caseFolder, 1 << 10);
+            List<Boolean> keeps =
+                    Searches.kept(documents, List.of(simHash(tokens, true, ignored)), caseFolder, 1 << 10);
             List<String> kept = new ArrayList<>();
             for (int i = 0; i < documents.size(); i++) {
                 if (keeps.get(i)) {
@@ -91,7 +92,8 @@ final class DuplicateGoldenTest {
     }
 
     private static SimHashDeduplicator simHash(String tokens, boolean lastShingle, String ignored) {
-        return new SimHashDeduplicator(tokens, 6, lastShingle, new Comparison(true, ignored), new Likeness.Near(6, 4));
+        return new SimHashDeduplicator(
+                tokens, 6, lastShingle, new TextNormalizer(true, ignored), new Likeness.Near(6, 4));
     }
 
     private static List<JsonNode> lines(Path file) throws Exception {

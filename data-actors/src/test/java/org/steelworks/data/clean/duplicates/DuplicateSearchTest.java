@@ -22,11 +22,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
-import org.steelworks.data.clean.dedup.Comparison;
 import org.steelworks.data.clean.dedup.ExactDeduplicator;
 import org.steelworks.data.clean.dedup.JaccardDeduplicator;
 import org.steelworks.data.clean.dedup.MinHashBands;
 import org.steelworks.data.clean.dedup.MinHashDeduplicator;
+import org.steelworks.data.clean.dedup.TextNormalizer;
 
 final class DuplicateSearchTest {
     static final DuplicateSearch.Related UNRELATED = (document, other) -> false;
@@ -202,8 +202,8 @@ final class DuplicateSearchTest {
         for (Likeness similarity : List.of(new Likeness.Equal(), new Likeness.Near(4, 1))) {
             try (OutputStream out = Files.newOutputStream(files.get(0))) {
                 for (long part : new long[] {5, 5, 4, 5}) {
-                    out.write(
-                            Signatures.record(0, List.of(new long[] {similarity instanceof Likeness.Equal ? 5 : part})));
+                    out.write(Signatures.record(
+                            0, List.of(new long[] {similarity instanceof Likeness.Equal ? 5 : part})));
                 }
             }
             Path caseFolder =
@@ -261,7 +261,7 @@ final class DuplicateSearchTest {
         texts.add("too short");
         texts.add("too small");
         MinHashDeduplicator minHash =
-                new MinHashDeduplicator("space", 5, new Comparison(true, ""), MinHashBands.forThreshold(256, 0.7));
+                new MinHashDeduplicator("space", 5, new TextNormalizer(true, ""), MinHashBands.forThreshold(256, 0.7));
         List<Boolean> kept = Searches.kept(texts, List.of(minHash), folder, 1 << 12);
         assertThat(kept.subList(0, 60)).containsOnly(true);
         assertThat(kept.subList(60, 80)).containsOnly(false);

@@ -72,7 +72,8 @@ class RecordSorterTest {
         assertSorts(1, 1 << 20, 1000, i -> new long[] {i == at ? -1 : i + 1});
     }
 
-    private void assertSorts(int longs, int memoryLongs, int records, IntFunction<long[]> generator) throws IOException {
+    private void assertSorts(int longs, int memoryLongs, int records, IntFunction<long[]> generator)
+            throws IOException {
         List<long[]> expected = new ArrayList<>();
         try (RecordSorter sorter = new RecordSorter(folder, longs, memoryLongs)) {
             for (int i = 0; i < records; i++) {

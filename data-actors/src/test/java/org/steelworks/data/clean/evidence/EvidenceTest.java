@@ -67,9 +67,11 @@ final class EvidenceTest {
         assertThat(evidence.operators().get(1).examples())
                 .extracting(DropExample::index)
                 .containsExactly(1L, 3L, 5L);
-        assertThat(evidence.operators().get(1).low()).extracting(Near::index).containsExactly(2L, 0L, 4L, 1L, 3L, 5L);
+        assertThat(evidence.operators().get(1).low())
+                .extracting(BoundaryExample::index)
+                .containsExactly(2L, 0L, 4L, 1L, 3L, 5L);
         assertThat(evidence.operators().get(1).high())
-                .extracting(Near::value)
+                .extracting(BoundaryExample::value)
                 .containsExactly(20.0, 16.0, 10.0, 21.0, 9.0, 2.0);
         assertThat(evidence.shifted(7).operators().get(0).examples().get(0).index())
                 .isEqualTo(7);

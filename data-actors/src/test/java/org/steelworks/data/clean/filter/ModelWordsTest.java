@@ -32,8 +32,9 @@ final class ModelWordsTest {
             for (int n = 1; n <= 3; n++) {
                 assertThat(new WordRepetitionFilter(pieces::each, n, 0, 1).measure(text))
                         .as("%d-grams of %s", n, text)
-                        .isEqualTo(
-                                testCase.get("repetition").get(Integer.toString(n)).asDouble());
+                        .isEqualTo(testCase.get("repetition")
+                                .get(Integer.toString(n))
+                                .asDouble());
             }
         }
     }

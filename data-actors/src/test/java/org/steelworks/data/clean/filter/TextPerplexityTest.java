@@ -30,7 +30,8 @@ final class TextPerplexityTest {
     void shouldBeLinearInHostileTexts() throws IOException {
         PerplexityFilter filter = filter("order4.trie-array.bin");
         for (String fragment : new String[] {"\u0085", "\u2028a", "steel 钢铁", " ", "\u0000x", "\uD800"}) {
-            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> filter.evaluate(fragment.repeat(200_000)), fragment);
+            assertTimeoutPreemptively(
+                    Duration.ofSeconds(20), () -> filter.evaluate(fragment.repeat(200_000)), fragment);
         }
     }
 

@@ -49,7 +49,8 @@ final class LanguageIdModelsTest {
 
         for (FastTextCases.Case testCase : FastTextCases.of("filter")) {
             assertThat(all.evaluate(testCase.text()).keep()).isTrue();
-            assertThat(one.evaluate(testCase.text()).keep()).isEqualTo(testCase.label().equals("en"));
+            assertThat(one.evaluate(testCase.text()).keep())
+                    .isEqualTo(testCase.label().equals("en"));
             assertThat(two.evaluate(testCase.text()).keep())
                     .isEqualTo(List.of("en", "\u4E2D\u6587").contains(testCase.label()));
         }

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 
 /** Fuzzes the recipe reader, which may only fail with an {@link OperatorRecipeException}. */
 @ExtendWith(SeedExtension.class)
@@ -49,9 +49,9 @@ class WrongOperatorRecipeTest implements Fuzzed {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws Exception {
+    public List<MalformedInputs> readers(Path folder) throws Exception {
         OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());
-        return List.of(new WrongInputs(
+        return List.of(new MalformedInputs(
                 List.of(RECIPE.getBytes(UTF_8)),
                 OperatorRecipeException.class,
                 MAX_MEMORY,

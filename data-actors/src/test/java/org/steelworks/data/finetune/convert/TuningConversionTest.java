@@ -390,7 +390,7 @@ class TuningConversionTest {
         TuningReport report = convert(TuningSet.EXAM_PROMPTS);
 
         assertThat(report.files())
-                .extracting(TuningReport.Written::name, TuningReport.Written::examples)
+                .extracting(TuningReport.OutputFile::name, TuningReport.OutputFile::examples)
                 .containsExactly(
                         tuple("wanjuan_exam_prompts_train.jsonl", 12L),
                         tuple("wanjuan_exam_prompts_test.jsonl", 0L),

@@ -29,18 +29,18 @@ class CutRuleTest {
 
     @Test
     void shouldPrioritizeTheFirstOrLastTurns() {
-        List<CodedTurn> turns = List.of(turn(4, 4), turn(4, 4));
+        List<EncodedTurn> turns = List.of(turn(4, 4), turn(4, 4));
 
         assertThat(lengths(CutRule.cut(turns, 10, false))).containsExactly(4, 4, 1, 1);
         assertThat(lengths(CutRule.cut(turns, 10, true))).containsExactly(1, 1, 4, 4);
         assertThat(lengths(CutRule.cut(turns, 8, false))).containsExactly(4, 4);
     }
 
-    private static CodedTurn turn(int source, int target) {
-        return new CodedTurn(new int[source], new int[target]);
+    private static EncodedTurn turn(int source, int target) {
+        return new EncodedTurn(new int[source], new int[target]);
     }
 
-    private static List<Integer> lengths(List<CodedTurn> turns) {
+    private static List<Integer> lengths(List<EncodedTurn> turns) {
         return turns.stream()
                 .flatMap(turn -> List.of(turn.source().length, turn.target().length).stream())
                 .toList();

@@ -122,7 +122,7 @@ class ExampleFormatsTest {
     @Test
     void shouldReadPromptsWithTheirRightAnswers() throws IOException, URISyntaxException {
         requests.kind = RunKind.GRPO;
-        List<ExampleView.Shown> shown = requests.samples(
+        List<ExampleView.Sample> shown = requests.samples(
                 Path.of(getClass().getResource("/raw/nested.parquet").toURI()));
         assertThat(shown).hasSize(2);
         assertThat(requests.text(shown.get(0).rows().get(0)))
@@ -140,7 +140,7 @@ class ExampleFormatsTest {
                 folder.resolve("chat/b.json"), "[\n  {\"instruction\": \"One?\",\n   \"output\": \"Two.\"}\n]\n");
         Files.writeString(folder.resolve("chat/README.md"), "About these files.");
 
-        List<ExampleView.Shown> shown = requests.samples(folder.resolve("chat"));
+        List<ExampleView.Sample> shown = requests.samples(folder.resolve("chat"));
 
         assertThat(shown).hasSize(2);
         assertThat(requests.text(shown.get(0).rows().get(0))).contains("[今天天气很好，我们去公园吧。<|im_end|>\n]");

@@ -38,7 +38,7 @@ class LearntTokensTest {
     private Path folder;
 
     private final Requests requests = new Requests();
-    private final List<ExampleView.Shown> shown = new ArrayList<>();
+    private final List<ExampleView.Sample> shown = new ArrayList<>();
     private String report;
     private String refusal;
 
@@ -252,7 +252,7 @@ class LearntTokensTest {
     /** For each run of learnt tokens, all ids before it and then its own. */
     private List<int[]> contextsAndTargets() {
         List<int[]> found = new ArrayList<>();
-        for (ExampleView.Shown sample : shown) {
+        for (ExampleView.Sample sample : shown) {
             int[] row = sample.rows().get(0);
             int[] ids = Arrays.stream(row).map(MarkedToken::id).toArray();
             int start = 0;

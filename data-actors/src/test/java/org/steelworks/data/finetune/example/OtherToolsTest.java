@@ -39,7 +39,7 @@ class OtherToolsTest {
     private Path folder;
 
     private final Requests requests = new Requests();
-    private final List<ExampleView.Shown> shown = new ArrayList<>();
+    private final List<ExampleView.Sample> shown = new ArrayList<>();
     private ExampleView view;
     private ExampleCounts counts;
 
@@ -334,7 +334,8 @@ class OtherToolsTest {
         assertThat(texts.get(1)).matches("<user>Oven\\?\\|<assistant>\\[" + cut + "\\|]");
         assertThat(texts.get(2)).matches("<user>" + cut + "\\|<assistant>\\[" + cut + "\\|]");
         // each of two texts loses at most the four bytes of one character more than it must
-        assertThat(shown).allSatisfy(sample -> assertThat(sample.rows().get(0).length).isBetween(length - 8, length));
+        assertThat(shown)
+                .allSatisfy(sample -> assertThat(sample.rows().get(0).length).isBetween(length - 8, length));
 
         requests.kind = RunKind.DPO;
         assertThat(read("{'prompt': '" + longer + "', 'chosen': 'Hot.', 'rejected': '" + longer + "'}"))

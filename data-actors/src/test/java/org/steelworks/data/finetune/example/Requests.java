@@ -81,8 +81,8 @@ final class Requests {
     }
 
     /** Encodes all examples of the files. */
-    List<ExampleView.Shown> samples(Path... train) throws IOException {
-        List<ExampleView.Shown> samples = new ArrayList<>();
+    List<ExampleView.Sample> samples(Path... train) throws IOException {
+        List<ExampleView.Sample> samples = new ArrayList<>();
         try (Tokenizer open = Tokenizer.open(tokenizer)) {
             new ExampleView(of(train)).forEach(open, samples::add);
         }

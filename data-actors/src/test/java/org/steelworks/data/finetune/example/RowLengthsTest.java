@@ -31,7 +31,7 @@ class RowLengthsTest {
         int longer = length(few);
         requests.validation.add(few);
 
-        RowLengths.Sides sides = RowLengths.sample(requests.of(many, few));
+        RowLengths.Splits sides = RowLengths.sample(requests.of(many, few));
 
         assertThat(sides.train().count()).hasValue(4);
         assertThat(sides.train().expectedMaxLength(1)).isCloseTo((shorter + longer) / 2.0, within(ROUNDING));
@@ -59,7 +59,7 @@ class RowLengthsTest {
     void aLargeSourceIsReadInPartAndItsRowsAreNotCounted() throws IOException {
         Path file = Requests.file(folder, "chat.jsonl", SHORT, SHORT, LONG);
 
-        RowLengths.Sides sides = RowLengths.sample(requests.of(file), 2);
+        RowLengths.Splits sides = RowLengths.sample(requests.of(file), 2);
 
         assertThat(sides.train().count()).isEmpty();
         assertThat(sides.train().sourceRows()).containsExactly(3L);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
-import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.tokens.ChatTemplateText;
 
 class ThinkingRuleTest {
@@ -73,7 +73,7 @@ class ThinkingRuleTest {
 
     private static String render(ChatTemplateText template, Map<String, JsonNode> options, boolean isPrompt) {
         ChatRequest request = new ChatRequest(List.of(new ChatMessage("user", "Hi")), null, options);
-        return OwnTemplate.of(template.text(), Map.of())
+        return ModelTemplate.of(template.text(), Map.of())
                 .write(request, isPrompt, LocalDateTime.of(2000, 1, 1, 0, 0))
                 .toString();
     }

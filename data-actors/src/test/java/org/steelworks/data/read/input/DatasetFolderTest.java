@@ -18,7 +18,7 @@ class DatasetFolderTest {
     @TempDir
     private Path folder;
 
-    private final PassedOver skipped = new PassedOver();
+    private final SkippedFiles skipped = new SkippedFiles();
 
     private void create(String names) throws IOException {
         for (String name : names.split(" ")) {

@@ -46,7 +46,8 @@ class FormatScanTest {
 
         assertThat(format("guide.md", MAX_RECORD_BYTES, "```\n" + record.repeat(9) + "```\n"))
                 .isEqualTo(RawFormat.DOCUMENT);
-        assertThat(format("notes.txt", MAX_RECORD_BYTES, record + "This is a row.\n")).isEqualTo(RawFormat.DOCUMENT);
+        assertThat(format("notes.txt", MAX_RECORD_BYTES, record + "This is a row.\n"))
+                .isEqualTo(RawFormat.DOCUMENT);
         assertThat(format("rows.txt", MAX_RECORD_BYTES, "{broken\n" + record)).isEqualTo(RawFormat.RECORDS);
     }
 
@@ -62,7 +63,8 @@ class FormatScanTest {
 
     @Test
     void shouldSkipOversizedRecordsDuringDetection() throws Exception {
-        assertThat(format("a.jsonl", MAX_RECORD_BYTES, TOO_LONG.repeat(49) + BAIKE)).isEqualTo(RawFormat.BAIKE);
+        assertThat(format("a.jsonl", MAX_RECORD_BYTES, TOO_LONG.repeat(49) + BAIKE))
+                .isEqualTo(RawFormat.BAIKE);
         assertThat(format("b.jsonl", MAX_RECORD_BYTES, TOO_LONG.repeat(60)))
                 .as("each is reported when the file is read")
                 .isEqualTo(RawFormat.JSONL);

@@ -25,7 +25,7 @@ import org.steelworks.data.read.OpenRecords;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawRecord;
-import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.RecordSource;
@@ -159,8 +159,8 @@ class RowFileTest {
     void shouldFindATextFieldInAParquetStruct() throws Exception {
         Path path = TABLES.resolve("struct.parquet");
         TextField field = new TextField("Page.body");
-        FormatScan.Found found = new FormatScan("struct.parquet", path, field, TextFiles.DEFAULT, 1000).found();
-        Reading reading = Reading.whole(1000, ReadingRules.CORRECTED);
+        FormatScan.Detection found = new FormatScan("struct.parquet", path, field, TextFiles.DEFAULT, 1000).found();
+        ReadOptions reading = ReadOptions.whole(1000, ReadingRules.CORRECTED);
 
         try (RecordSource records = OpenRecords.open(
                         path,

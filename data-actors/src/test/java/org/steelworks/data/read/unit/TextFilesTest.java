@@ -13,7 +13,10 @@ class TextFilesTest {
             for (String encoding : PrepareSpec.ENCODINGS) {
                 TextFiles options = TextFiles.DEFAULT.withOverrides(document, encoding);
                 assertThat(options.document().key()).isEqualTo(document.equals("auto") ? "file" : document);
-                assertThat(options.encoding() == null ? "auto" : options.encoding().key())
+                assertThat(
+                                options.encoding() == null
+                                        ? "auto"
+                                        : options.encoding().key())
                         .isEqualTo(encoding);
             }
         }

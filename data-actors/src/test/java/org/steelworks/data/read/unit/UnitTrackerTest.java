@@ -27,21 +27,21 @@ class UnitTrackerTest {
         tracker.open("a");
         tracker.open("b");
 
-        List<UnitTracker.Deal> assignments = tracker.assign();
+        List<UnitTracker.Assignment> assignments = tracker.assign();
 
-        assertThat(assignments).extracting(UnitTracker.Deal::unit).containsExactly(0, 1, 2, 3);
-        assertThat(assignments).extracting(UnitTracker.Deal::node).containsExactly("a", "b", "a", "b");
-        assertThat(assignments).extracting(UnitTracker.Deal::attempt).doesNotHaveDuplicates();
+        assertThat(assignments).extracting(UnitTracker.Assignment::unit).containsExactly(0, 1, 2, 3);
+        assertThat(assignments).extracting(UnitTracker.Assignment::node).containsExactly("a", "b", "a", "b");
+        assertThat(assignments).extracting(UnitTracker.Assignment::attempt).doesNotHaveDuplicates();
         assertThat(tracker.assign()).isEmpty();
         assertThat(tracker.done(assignments.get(1).attempt())).hasValue(1);
-        assertThat(tracker.assign()).extracting(UnitTracker.Deal::node).containsExactly("b");
+        assertThat(tracker.assign()).extracting(UnitTracker.Assignment::node).containsExactly("b");
     }
 
     @Test
     void shouldReassignReturnedUnitFirstWithoutCountingAFailure() {
         UnitTracker tracker = tracker(4);
         tracker.open("a");
-        List<UnitTracker.Deal> first = tracker.assign();
+        List<UnitTracker.Assignment> first = tracker.assign();
 
         tracker.close("a");
         tracker.returned(first.get(0).attempt());
@@ -49,8 +49,8 @@ class UnitTrackerTest {
         assertThat(tracker.isHeldUp()).isTrue();
         tracker.open("b");
 
-        List<UnitTracker.Deal> second = tracker.assign();
-        assertThat(second).extracting(UnitTracker.Deal::unit).containsExactly(0, 2);
+        List<UnitTracker.Assignment> second = tracker.assign();
+        assertThat(second).extracting(UnitTracker.Assignment::unit).containsExactly(0, 2);
         assertThat(tracker.failed(second.get(0).attempt())).hasValue(1);
     }
 
@@ -98,7 +98,7 @@ class UnitTrackerTest {
         Random random = new Random(seed);
         UnitTracker tracker = tracker(UNITS);
         List<String> nodes = List.of("a", "b", "c", "d");
-        Map<String, UnitTracker.Deal> working = new HashMap<>();
+        Map<String, UnitTracker.Assignment> working = new HashMap<>();
         List<String> endedAttempts = new ArrayList<>();
         List<Integer> backingOff = new ArrayList<>();
         Set<Integer> done = new HashSet<>();
@@ -154,10 +154,12 @@ class UnitTrackerTest {
                     }
                 }
             }
-            for (UnitTracker.Deal assignment : tracker.assign()) {
+            for (UnitTracker.Assignment assignment : tracker.assign()) {
                 assertThat(open).contains(assignment.node());
                 assertThat(done).doesNotContain(assignment.unit());
-                assertThat(working.values()).extracting(UnitTracker.Deal::unit).doesNotContain(assignment.unit());
+                assertThat(working.values())
+                        .extracting(UnitTracker.Assignment::unit)
+                        .doesNotContain(assignment.unit());
                 assertThat(working.put(assignment.attempt(), assignment)).isNull();
             }
             for (String each : nodes) {

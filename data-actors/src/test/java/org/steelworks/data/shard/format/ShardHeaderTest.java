@@ -30,7 +30,8 @@ class ShardHeaderTest {
                 .hasMessageContaining("does not begin with LITPKDS");
         assertThatThrownBy(() -> ShardHeader.decode(bytes(STEEL_LLM_HEADER.replace("5301", "5302")), 2104, "x.bin"))
                 .hasMessageContaining("format version 2");
-        assertThatThrownBy(() -> ShardHeader.decode(bytes(STEEL_LLM_HEADER.replace("00040802", "00060802")), 2104, "x.bin"))
+        assertThatThrownBy(() ->
+                        ShardHeader.decode(bytes(STEEL_LLM_HEADER.replace("00040802", "00060802")), 2104, "x.bin"))
                 .hasMessageContaining("token type code 6");
         assertThatThrownBy(() -> ShardHeader.decode(bytes(STEEL_LLM_HEADER), 2100, "x.bin"))
                 .hasMessageContaining("promises 520 tokens")

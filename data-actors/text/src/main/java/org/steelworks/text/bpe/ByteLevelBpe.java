@@ -39,25 +39,25 @@ public final class ByteLevelBpe {
      * @param composes whether to normalize the text to NFC
      * @param wholeWords whether a word in the vocabulary is emitted without merging
      */
-    public record Steps(boolean composes, WordSplit split, PrefixSpace prefixSpace, boolean wholeWords) {}
+    public record Options(boolean composes, WordSplit split, PrefixSpace prefixSpace, boolean wholeWords) {}
 
     /** The matchers for added tokens, applied before and after normalization. */
-    private record Search(AddedTokens asWritten, AddedTokens normalized) {
-        static Search of(List<AddedToken> added, boolean normalizeNfc) {
-            return new Search(
+    private record AddedTokenMatchers(AddedTokens asWritten, AddedTokens normalized) {
+        static AddedTokenMatchers of(List<AddedToken> added, boolean normalizeNfc) {
+            return new AddedTokenMatchers(
                     new AddedTokens(added.stream().filter(t -> !t.normalized()).toList(), false),
                     new AddedTokens(
                             added.stream().filter(AddedToken::normalized).toList(), normalizeNfc));
         }
     }
 
-    private final Steps steps;
+    private final Options steps;
     private final BpeTables tables;
-    private final Search all;
-    private final Search withoutAddedTokens;
+    private final AddedTokenMatchers all;
+    private final AddedTokenMatchers withoutAddedTokens;
     private final Map<Integer, AddedToken> addedById = new HashMap<>();
     private final TokenTexts texts;
-    private final Queue<Run> idle = new ConcurrentLinkedQueue<>();
+    private final Queue<Encoder> idle = new ConcurrentLinkedQueue<>();
 
     /**
      * Builds a tokenizer.
@@ -68,12 +68,12 @@ public final class ByteLevelBpe {
      * @param added the added tokens in file order, with distinct texts
      * @throws IllegalArgumentException if either token of a merge, or their concatenation, is not in the vocabulary
      */
-    public ByteLevelBpe(Steps steps, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
+    public ByteLevelBpe(Options steps, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
         this.steps = steps;
         tables = BpeTables.of(vocabulary, merges, steps.wholeWords());
         texts = new TokenTexts(vocabulary);
-        all = Search.of(added, steps.composes());
-        withoutAddedTokens = Search.of(List.of(), steps.composes());
+        all = AddedTokenMatchers.of(added, steps.composes());
+        withoutAddedTokens = AddedTokenMatchers.of(List.of(), steps.composes());
         added.forEach(token -> addedById.put(token.id(), token));
     }
 
@@ -98,9 +98,9 @@ public final class ByteLevelBpe {
         return encode(text, withoutAddedTokens);
     }
 
-    private int[] encode(String text, Search search) {
-        Run pooled = idle.poll();
-        Run run = pooled == null ? new Run() : pooled;
+    private int[] encode(String text, AddedTokenMatchers search) {
+        Encoder pooled = idle.poll();
+        Encoder run = pooled == null ? new Encoder() : pooled;
         int[] ids = run.encode(text.getBytes(StandardCharsets.UTF_8), search);
         idle.add(run);
         return ids;
@@ -125,11 +125,11 @@ public final class ByteLevelBpe {
     }
 
     /** Reusable scratch state that encodes one text at a time. */
-    private final class Run {
+    private final class Encoder {
         private final WordEncoder words = new WordEncoder(tables);
         private IntArrayList ids = new IntArrayList();
 
-        int[] encode(byte[] text, Search search) {
+        int[] encode(byte[] text, AddedTokenMatchers search) {
             search.asWritten().split(text, 0, text.length, new AddedTokens.Pieces() {
                 @Override
                 public void text(byte[] piece, int from, int to) {

@@ -46,7 +46,8 @@ final class CallSyntax {
         int shared = format.terminator().length();
         String opening = lenientPattern(format.opening());
         first = Pattern.compile(opening + head);
-        next = Pattern.compile("(?:" + lenientPattern(format.separator().substring(shared)) + "|" + opening + ")" + head);
+        next = Pattern.compile(
+                "(?:" + lenientPattern(format.separator().substring(shared)) + "|" + opening + ")" + head);
         terminator = Pattern.compile(lenientPattern(format.terminator()));
         last = Pattern.compile(lenientPattern(format.closing().substring(shared)));
     }

@@ -32,7 +32,7 @@ public final class ChatMlRule {
      * Returns the ChatML format with the template's default system message, or empty if the template uses another
      * format.
      */
-    public static Optional<ChatTemplate> decide(OwnTemplate template) {
+    public static Optional<ChatTemplate> decide(ModelTemplate template) {
         if (template.program().usesTime()) {
             return Optional.empty();
         }
@@ -48,13 +48,13 @@ public final class ChatMlRule {
     }
 
     /** Whether the template ignores reasoning, and either ignores tools and calls or writes them as the format does. */
-    private static boolean addsNothing(OwnTemplate template, ChatTemplate format) {
+    private static boolean addsNothing(ModelTemplate template, ChatTemplate format) {
         List<ChatMessage> plain = List.of(USER, new ChatMessage("assistant", "Three."));
         List<ChatMessage> calling = List.of(USER, new ChatMessage("assistant", "Three.", List.of(CallFormat.PROBE)));
         ArrayNode tools = JsonNodeFactory.instance.arrayNode();
         tools.addObject().put("type", "function").putObject("function").put("name", "probe_tool");
         String ignored = format.prompt(plain);
-        String withTools = template.write(new ChatRequest(plain, tools, Map.of()), true, OwnTemplate.FIXED_DATE)
+        String withTools = template.write(new ChatRequest(plain, tools, Map.of()), true, ModelTemplate.FIXED_DATE)
                 .toString();
         return render(template, List.of(USER, plain.get(1).withReasoning("Hm.")))
                         .equals(ignored)
@@ -63,8 +63,8 @@ public final class ChatMlRule {
                         .contains(withTools);
     }
 
-    private static String render(OwnTemplate template, List<ChatMessage> conversation) {
-        return template.write(conversation, true, OwnTemplate.FIXED_DATE).toString();
+    private static String render(ModelTemplate template, List<ChatMessage> conversation) {
+        return template.write(conversation, true, ModelTemplate.FIXED_DATE).toString();
     }
 
     /** Extracts the default system message from a rendered conversation, or returns null if there is none. */

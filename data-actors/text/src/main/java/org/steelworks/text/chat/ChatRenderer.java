@@ -12,11 +12,11 @@ import org.steelworks.text.chat.template.value.MarkedText;
  * Immutable, safe for any thread.
  */
 public final class ChatRenderer {
-    private final OwnTemplate template;
+    private final ModelTemplate template;
 
     private final ToolSupport support;
     private final Optional<ChatTemplate> chatMl;
-    private final SpelledTokens tokens;
+    private final SpecialTokenMatcher tokens;
     private final String endToken;
 
     /**
@@ -26,7 +26,7 @@ public final class ChatRenderer {
     private final MarkedText closing;
 
     /** @param ordinaryTokens the tokenizer's added tokens that are not special */
-    public ChatRenderer(OwnTemplate template, Set<String> specialTokens, Set<String> ordinaryTokens) {
+    public ChatRenderer(ModelTemplate template, Set<String> specialTokens, Set<String> ordinaryTokens) {
         this.template = template;
 
         this.support = ToolSupport.of(template);
@@ -35,7 +35,7 @@ public final class ChatRenderer {
         if (chatMl.isPresent()) {
             special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
         }
-        this.tokens = new SpelledTokens(special, ordinaryTokens);
+        this.tokens = new SpecialTokenMatcher(special, ordinaryTokens);
         String afterAnswer = template.afterAnswer();
         this.closing = MarkedText.of(
                 afterAnswer.isEmpty() && template.beforeAnswer().startsWith(ChatTemplate.END + "\n")
@@ -44,7 +44,7 @@ public final class ChatRenderer {
         this.endToken = tokens.first(afterAnswer + closing);
     }
 
-    public OwnTemplate template() {
+    public ModelTemplate template() {
         return template;
     }
 
@@ -52,7 +52,7 @@ public final class ChatRenderer {
         return support;
     }
 
-    public SpelledTokens tokens() {
+    public SpecialTokenMatcher tokens() {
         return tokens;
     }
 
@@ -79,7 +79,7 @@ public final class ChatRenderer {
      * Renders an adapted request with the fixed training date, as a generation prompt or as a complete conversation.
      */
     public MarkedText forTraining(ChatRequest adapted, boolean isPrompt) {
-        MarkedText text = template.write(adapted, isPrompt, OwnTemplate.FIXED_DATE);
+        MarkedText text = template.write(adapted, isPrompt, ModelTemplate.FIXED_DATE);
         return isPrompt || closing.length() == 0 ? text : text.plus(closing);
     }
 }

@@ -22,11 +22,11 @@ final class ToolProbe {
     private static final Pattern EMPTY_REASONING =
             Pattern.compile("(?:" + Reasoning.OPEN + "\\s*)?" + Reasoning.CLOSE + "\\s*");
 
-    private final OwnTemplate template;
+    private final ModelTemplate template;
     /** Null if the template does not render tools. Some templates render calls only if there are tools. */
     private final JsonNode tools;
 
-    ToolProbe(OwnTemplate template) {
+    ToolProbe(ModelTemplate template) {
         this.template = template;
         ArrayNode example = JsonNodeFactory.instance.arrayNode();
         ObjectNode function = example.addObject().put("type", "function").putObject("function");
@@ -111,7 +111,7 @@ final class ToolProbe {
         Map<String, Object> values = new HashMap<>(template.tokens());
         values.put("messages", TemplateValues.json(messages, MarkedText.TEMPLATE));
         values.put("tools", TemplateValues.json(tools, MarkedText.TEMPLATE));
-        return format(unlessRefused(() -> template.program().render(values, OwnTemplate.FIXED_DATE)));
+        return format(unlessRefused(() -> template.program().render(values, ModelTemplate.FIXED_DATE)));
     }
 
     private String called(ToolCall... calls) {
@@ -119,8 +119,8 @@ final class ToolProbe {
     }
 
     private String render(JsonNode toolDefinitions, ChatMessage... messages) {
-        return unlessRefused(
-                () -> template.write(new ChatRequest(List.of(messages), toolDefinitions, Map.of()), false, OwnTemplate.FIXED_DATE));
+        return unlessRefused(() -> template.write(
+                new ChatRequest(List.of(messages), toolDefinitions, Map.of()), false, ModelTemplate.FIXED_DATE));
     }
 
     /** Empty if the template refuses the messages. */

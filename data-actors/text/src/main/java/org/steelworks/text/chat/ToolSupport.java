@@ -72,7 +72,7 @@ public final class ToolSupport {
         }
     }
 
-    public static ToolSupport of(OwnTemplate template) {
+    public static ToolSupport of(ModelTemplate template) {
         return new ToolSupport(new ToolProbe(template));
     }
 

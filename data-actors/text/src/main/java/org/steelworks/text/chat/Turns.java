@@ -70,7 +70,7 @@ public final class Turns {
      * Returns the non-empty turns, which may be an empty list. Returns an empty Optional if the record is not a
      * conversation.
      */
-    public static Optional<List<ChatMessage>> of(PlainKeys record) {
+    public static Optional<List<ChatMessage>> of(NormalizedKeys record) {
         JsonNode list = record.first(LISTS);
         JsonNode question = record.first(QUESTIONS);
         JsonNode input = record.first(INPUTS);
@@ -99,7 +99,7 @@ public final class Turns {
         return LISTS.contains(normalizedName) || QUESTIONS.contains(normalizedName) || ANSWERS.contains(normalizedName);
     }
 
-    private void system(PlainKeys record) {
+    private void system(NormalizedKeys record) {
         String system = text(record.first(SYSTEMS));
         JsonNode tools = record.first(TOOLS);
         String toolsText =
@@ -135,7 +135,7 @@ public final class Turns {
     }
 
     private static boolean isMessage(JsonNode value) {
-        return PlainKeys.of(value).hasAny(ROLES);
+        return NormalizedKeys.of(value).hasAny(ROLES);
     }
 
     /** Adds a list of messages. Items without a role alternate between user and assistant. */
@@ -153,7 +153,7 @@ public final class Turns {
                 // A [question, answer] pair, as used in history fields.
                 all(item);
             } else if (item.isObject()) {
-                message(PlainKeys.of(item), index);
+                message(NormalizedKeys.of(item), index);
             } else {
                 add(index % 2 == 0 ? "user" : "assistant", text(item));
             }
@@ -161,7 +161,7 @@ public final class Turns {
         }
     }
 
-    private void message(PlainKeys item, int index) {
+    private void message(NormalizedKeys item, int index) {
         JsonNode role = item.first(ROLES);
         JsonNode content = item.first(CONTENTS);
         if (role != null || content != null) {
@@ -175,7 +175,7 @@ public final class Turns {
 
     /** Maps a speaker name to system, user, assistant or tool. Other names are only normalized. */
     public static String role(String name) {
-        String plain = PlainKeys.normalize(name).replace('\n', ' ').replaceFirst("[.:。]+$", "");
+        String plain = NormalizedKeys.normalize(name).replace('\n', ' ').replaceFirst("[.:。]+$", "");
         return SPEAKERS.entrySet().stream()
                 .filter(speaker -> speaker.getValue().contains(plain))
                 .map(Map.Entry::getKey)
@@ -205,6 +205,6 @@ public final class Turns {
             }
             return joined.toString();
         }
-        return value.isObject() ? text(PlainKeys.of(value).first(CONTENTS)) : value.asText();
+        return value.isObject() ? text(NormalizedKeys.of(value).first(CONTENTS)) : value.asText();
     }
 }

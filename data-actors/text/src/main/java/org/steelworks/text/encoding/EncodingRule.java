@@ -62,14 +62,15 @@ public final class EncodingRule {
         }
         boolean zeros = hasZero(sample);
         Utf8Count utf8 = Utf8Count.of(sample);
-        if (utf8.leadingValid() >= CONCLUSIVE_SEQUENCES || (!zeros && utf8.invalid() * VALID_PER_INVALID <= utf8.valid())) {
+        if (utf8.leadingValid() >= CONCLUSIVE_SEQUENCES
+                || (!zeros && utf8.invalid() * VALID_PER_INVALID <= utf8.valid())) {
             return Decision.certain(Encoding.UTF_8);
         }
         List<Scored> scored = new ArrayList<>();
         for (Encoding encoding : Encoding.values()) {
             // Only UTF-16 text can contain zero bytes.
             if (encoding != Encoding.UTF_8 && encoding.isDetected() && (!zeros || WIDE.contains(encoding))) {
-                scored.add(new Scored(encoding, Everyday.share(encoding, sample)));
+                scored.add(new Scored(encoding, CommonCharacters.share(encoding, sample)));
             }
         }
         scored.sort(Comparator.comparingDouble(Scored::score).reversed());

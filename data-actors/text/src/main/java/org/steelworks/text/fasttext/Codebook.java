@@ -26,7 +26,8 @@ record Codebook(int dimension, int subvectors, int subvectorLength, int lastLeng
             throw InvalidFastTextModel.damaged("rows of " + dimension + " floats are said to be " + subvectors
                     + " pieces of " + subvectorLength + " and last " + lastLength + ", together " + storedDimension);
         }
-        return new Codebook(storedDimension, subvectors, subvectorLength, lastLength, file.floats((long) CENTROIDS * dimension));
+        return new Codebook(
+                storedDimension, subvectors, subvectorLength, lastLength, file.floats((long) CENTROIDS * dimension));
     }
 
     /** The offset of one of a subvector's centroids. */

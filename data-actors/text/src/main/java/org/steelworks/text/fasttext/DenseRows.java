@@ -12,7 +12,10 @@ record DenseRows(LargeBytes floats, long count, int dimension) implements Rows {
         long count = file.int64();
         long dimension = file.int64();
         long availableFloats = file.remaining() / Float.BYTES;
-        if (count < 1 || dimension < 1 || dimension > Math.min(availableFloats, Integer.MAX_VALUE) || count > availableFloats / dimension) {
+        if (count < 1
+                || dimension < 1
+                || dimension > Math.min(availableFloats, Integer.MAX_VALUE)
+                || count > availableFloats / dimension) {
             throw InvalidFastTextModel.damaged(
                     "a matrix of " + count + " rows of " + dimension + " in " + file.remaining() + " bytes");
         }

@@ -56,8 +56,8 @@ final class Dictionary {
         cursor.int64(); // tokens of the training text
         long kept = cursor.int64();
         if (words < 0 || labels < 1 || size != (long) words + labels || size > cursor.remaining() / MIN_ENTRY_BYTES) {
-            throw InvalidFastTextModel.damaged(
-                    size + " entries, " + words + " words and " + labels + " labels in " + cursor.remaining() + " bytes");
+            throw InvalidFastTextModel.damaged(size + " entries, " + words + " words and " + labels + " labels in "
+                    + cursor.remaining() + " bytes");
         }
         if (kept < -1 || kept > cursor.remaining() / (2 * Integer.BYTES)) {
             throw InvalidFastTextModel.damaged(kept + " n-grams in " + cursor.remaining() + " bytes");
@@ -100,7 +100,7 @@ final class Dictionary {
                 labels[i - words] = new String(text, 0, length, StandardCharsets.UTF_8);
                 labelCounts[i - words] = count;
                 totalCount += count;
-                if (count < 0 || totalCount >= TreeChoice.NO_COUNT) {
+                if (count < 0 || totalCount >= HierarchicalSoftmax.NO_COUNT) {
                     throw InvalidFastTextModel.damaged(
                             "label " + labels[i - words] + " was counted " + count + " times");
                 }

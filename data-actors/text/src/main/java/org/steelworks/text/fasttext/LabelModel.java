@@ -19,9 +19,9 @@ public final class LabelModel {
     private final ModelSettings settings;
     private final Dictionary dictionary;
     private final Rows input;
-    private final Choice outputLayer;
+    private final OutputLayer outputLayer;
 
-    private LabelModel(ModelSettings settings, Dictionary dictionary, Rows input, Choice outputLayer) {
+    private LabelModel(ModelSettings settings, Dictionary dictionary, Rows input, OutputLayer outputLayer) {
         this.settings = settings;
         this.dictionary = dictionary;
         this.input = input;
@@ -65,19 +65,20 @@ public final class LabelModel {
         check("words and n-grams", input, settings, dictionary.rows());
         boolean isTree = settings.loss() == ModelSettings.Loss.HIERARCHICAL_SOFTMAX;
         check("labels", output, settings, dictionary.labels() - (isTree ? 1 : 0));
-        Choice outputLayer =
+        OutputLayer outputLayer =
                 switch (settings.loss()) {
-                    case HIERARCHICAL_SOFTMAX -> new TreeChoice(output, dictionary);
-                    case SOFTMAX -> FlatChoice.softmax(output, dictionary.labels());
-                    case NEGATIVE_SAMPLING, ONE_VS_ALL -> FlatChoice.sigmoid(output, dictionary.labels());
+                    case HIERARCHICAL_SOFTMAX -> new HierarchicalSoftmax(output, dictionary);
+                    case SOFTMAX -> FlatOutputLayer.softmax(output, dictionary.labels());
+                    case NEGATIVE_SAMPLING, ONE_VS_ALL -> FlatOutputLayer.sigmoid(output, dictionary.labels());
                 };
         return new LabelModel(settings, dictionary, input, outputLayer);
     }
 
-    private static void check(String description, Rows rows, ModelSettings settings, long needed) throws InvalidFastTextModel {
+    private static void check(String description, Rows rows, ModelSettings settings, long needed)
+            throws InvalidFastTextModel {
         if (rows.count() < needed || rows.dimension() != settings.dimension()) {
-            throw InvalidFastTextModel.damaged("for " + needed + " " + description + " of dimension " + settings.dimension()
-                    + " it has " + rows.count() + " rows of " + rows.dimension());
+            throw InvalidFastTextModel.damaged("for " + needed + " " + description + " of dimension "
+                    + settings.dimension() + " it has " + rows.count() + " rows of " + rows.dimension());
         }
     }
 
@@ -102,11 +103,11 @@ public final class LabelModel {
         if (average.rows == 0) {
             return Optional.empty();
         }
-        Choice.Best best = outputLayer.of(average.get());
+        OutputLayer.Best best = outputLayer.of(average.get());
         return best.label() < 0
                 ? Optional.empty()
-                : Optional.of(
-                        new Prediction(name(dictionary.label(best.label())), Choice.exponential(best.logarithm())));
+                : Optional.of(new Prediction(
+                        name(dictionary.label(best.label())), OutputLayer.exponential(best.logarithm())));
     }
 
     private static String name(String label) {

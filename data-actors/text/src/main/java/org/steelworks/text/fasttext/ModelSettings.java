@@ -35,8 +35,8 @@ record ModelSettings(int dimension, int wordNgrams, Loss loss, int buckets, int 
         }
         int version = file.int32();
         if (version < 1 || version > MAX_VERSION) {
-            throw new InvalidFastTextModel(
-                    "it is of version " + version + " of fastText's format; known are versions up" + " to " + MAX_VERSION);
+            throw new InvalidFastTextModel("it is of version " + version
+                    + " of fastText's format; known are versions up" + " to " + MAX_VERSION);
         }
         int dimension = file.int32();
         file.int32(); // context window

@@ -50,7 +50,8 @@ final class Distinct {
             Set<Prefix> seen = new HashSet<>();
             Deque<Prefix> open = new ArrayDeque<>();
             Predicate<Prefix> visit = prefix -> {
-                if (!isPrefixOfAny(prefix.form.text(), used) || (prefix.isComplete() && !used.contains(prefix.form.text()))) {
+                if (!isPrefixOfAny(prefix.form.text(), used)
+                        || (prefix.isComplete() && !used.contains(prefix.form.text()))) {
                     return true;
                 }
                 if (seen.add(prefix)) {
@@ -119,7 +120,8 @@ final class Distinct {
                 return;
             }
             if (prefix.form == null) {
-                into.push(new Position(rest, 0, before.used.size() + 1 >= before.list.minCount ? then : Position.STUCK));
+                into.push(
+                        new Position(rest, 0, before.used.size() + 1 >= before.list.minCount ? then : Position.STUCK));
             } else if (!before.used.contains(prefix.form.text())) {
                 NavigableSet<String> used = new TreeSet<>(before.used);
                 used.add(prefix.form.text());

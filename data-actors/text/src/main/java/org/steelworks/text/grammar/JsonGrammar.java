@@ -97,9 +97,7 @@ public final class JsonGrammar {
         }
         List<Grammar> head = prefixItems.isEmpty() ? List.of(other) : prefixItems;
         Grammar rest = repeat(
-                sequence(COMMA, other),
-                Math.max(0, min - head.size()),
-                max == UNBOUNDED ? max : max - head.size());
+                sequence(COMMA, other), Math.max(0, min - head.size()), max == UNBOUNDED ? max : max - head.size());
         for (int i = head.size() - 1; i > 0; i--) {
             rest = sequence(COMMA, head.get(i), rest);
             rest = i < min ? rest : optional(rest);

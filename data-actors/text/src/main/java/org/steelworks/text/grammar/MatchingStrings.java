@@ -31,11 +31,12 @@ final class MatchingStrings {
                 into.push(then);
             }
             // Without a maximum, all lengths from the minimum upward share a position.
-            int nextLength = strings.maxLength == Grammar.UNBOUNDED ? Math.min(length + 1, strings.minLength) : length + 1;
+            int nextLength =
+                    strings.maxLength == Grammar.UNBOUNDED ? Math.min(length + 1, strings.minLength) : length + 1;
             for (Edge edge : strings.edges.get(state)) {
                 if (strings.canFinish(edge.target, nextLength)) {
-                    into.push(
-                            new Position(edge.character, 0, new Position(new At(strings, edge.target, nextLength), then)));
+                    into.push(new Position(
+                            edge.character, 0, new Position(new At(strings, edge.target, nextLength), then)));
                 }
             }
         }
@@ -64,8 +65,8 @@ final class MatchingStrings {
             });
             edges.add(outgoing);
         }
-        languages.spend(
-                minLength * edges.stream().mapToLong(outgoing -> 1 + outgoing.size()).sum());
+        languages.spend(minLength
+                * edges.stream().mapToLong(outgoing -> 1 + outgoing.size()).sum());
         shortest = new int[minLength + 1][];
         shortest[0] = distances(language);
         for (int n = 1; n <= minLength; n++) {

@@ -12,7 +12,8 @@ import java.util.stream.IntStream;
  * bounds are fixed-point integers with {@code decimals} decimal places.
  */
 final class Multiples {
-    private static final List<BigInteger> POWERS = IntStream.rangeClosed(0, NumberRange.MAX_DIGITS + NumberRange.MAX_DECIMALS)
+    private static final List<BigInteger> POWERS = IntStream.rangeClosed(
+                    0, NumberRange.MAX_DIGITS + NumberRange.MAX_DECIMALS)
             .mapToObj(BigInteger.TEN::pow)
             .toList();
     private static final List<Grammar> DIGITS = IntStream.rangeClosed('0', '9')

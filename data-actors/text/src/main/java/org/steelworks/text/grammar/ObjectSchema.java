@@ -118,7 +118,11 @@ final class ObjectSchema {
     }
 
     private Grammar map() {
-        if (!compiler.inSet() && allowsAnyKey() && patterns.isEmpty() && minProperties == 0 && maxProperties == Grammar.UNBOUNDED) {
+        if (!compiler.inSet()
+                && allowsAnyKey()
+                && patterns.isEmpty()
+                && minProperties == 0
+                && maxProperties == Grammar.UNBOUNDED) {
             // nothing depends on the keys, and remembering them costs time for each token
             return compiler.ifSatisfiable(additional, path + "/additionalProperties")
                     .map(JsonGrammar::map)
@@ -135,7 +139,8 @@ final class ObjectSchema {
         }
         if (entries.isEmpty() || maxProperties == 0) {
             if (minProperties > 0) {
-                throw RefusedSchema.unsatisfiable(path, "minProperties is " + minProperties + ", but no property is allowed");
+                throw RefusedSchema.unsatisfiable(
+                        path, "minProperties is " + minProperties + ", but no property is allowed");
             }
             return JsonGrammar.object(List.of());
         }
@@ -143,7 +148,11 @@ final class ObjectSchema {
             throw RefusedSchema.unsupported(
                     path, "uniqueItems", " around an object without named properties: name them, or use a list");
         }
-        return JsonGrammar.enclosed("{", Distinct.of(entries, minProperties, maxProperties, compiler.budget, path), minProperties == 0, "}");
+        return JsonGrammar.enclosed(
+                "{",
+                Distinct.of(entries, minProperties, maxProperties, compiler.budget, path),
+                minProperties == 0,
+                "}");
     }
 
     /** The entry for keys that match this pattern and no other. If the pattern is null, the keys must match none. */
@@ -166,7 +175,7 @@ final class ObjectSchema {
         }
         String keyword = conditions.isEmpty() ? "propertyNames" : "patternProperties";
         String childPath = path + "/" + keyword;
-        return RefusedSchema.ifSatisfiable(
-                () -> compiler.value(Keywords.merged(string, compiler.budget.count(keys), keyword, childPath), childPath));
+        return RefusedSchema.ifSatisfiable(() ->
+                compiler.value(Keywords.merged(string, compiler.budget.count(keys), keyword, childPath), childPath));
     }
 }

@@ -60,7 +60,8 @@ final class OneOf {
 
     private String discriminator(Case left, Case right) {
         return left.tags.keySet().stream()
-                .filter(name -> left.isObject() && areDisjoint(left.tags.get(name), right.tags.getOrDefault(name, Set.of())))
+                .filter(name ->
+                        left.isObject() && areDisjoint(left.tags.get(name), right.tags.getOrDefault(name, Set.of())))
                 .findFirst()
                 .orElseThrow(() -> RefusedSchema.unsupported(
                         path,

@@ -78,7 +78,8 @@ final class References {
         return (index < inner.size() ? inner.get(index) : Optional.<Grammar>empty())
                 .orElseThrow(() -> RefusedSchema.unsatisfiable(
                         path,
-                        "the recursive schema " + use.reference + " has no value of at most " + MAX_RECURSION + " levels"));
+                        "the recursive schema " + use.reference + " has no value of at most " + MAX_RECURSION
+                                + " levels"));
     }
 
     private Grammar expand(Use use, String path) {

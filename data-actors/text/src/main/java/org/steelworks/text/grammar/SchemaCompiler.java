@@ -271,7 +271,8 @@ public final class SchemaCompiler {
         Optional<Grammar> other = ifSatisfiable(schema.get("items"), path + "/items");
         maxItems = other.isPresent() ? maxItems : Math.min(maxItems, first.size());
         if (minItems > maxItems) {
-            throw RefusedSchema.unsatisfiable(path, "minItems is " + minItems + ", but maxItems and items allow " + maxItems);
+            throw RefusedSchema.unsatisfiable(
+                    path, "minItems is " + minItems + ", but maxItems and items allow " + maxItems);
         }
         return JsonGrammar.array(first, other.orElse(JsonGrammar.NULL), minItems, maxItems);
     }
@@ -296,7 +297,8 @@ public final class SchemaCompiler {
         if (item.isEmpty() && minItems > 0) {
             throw RefusedSchema.unsatisfiable(path, "minItems is " + minItems + ", but no item is allowed");
         }
-        return item.map(key -> Distinct.of(List.of(new Distinct.Entry(key, Grammar.EMPTY)), minItems, maxItems, budget, path))
+        return item.map(key ->
+                        Distinct.of(List.of(new Distinct.Entry(key, Grammar.EMPTY)), minItems, maxItems, budget, path))
                 .map(items -> JsonGrammar.enclosed("[", items, minItems == 0, "]"))
                 .orElse(Grammar.literal("[]"));
     }

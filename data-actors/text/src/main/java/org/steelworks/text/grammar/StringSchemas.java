@@ -39,7 +39,8 @@ final class StringSchemas {
         }
         List<Condition> conditions = Keywords.conditions(schema.path("pattern"), path);
         return grammars.computeIfAbsent(
-                        new Key(conditions, schema.path("format").asText(), minLength, maxLength), key -> grammar(key, path))
+                        new Key(conditions, schema.path("format").asText(), minLength, maxLength),
+                        key -> grammar(key, path))
                 .orElseThrow(() -> RefusedSchema.unsatisfiable(path, "no string fits its pattern, format and length"));
     }
 

@@ -189,10 +189,13 @@ final class ArpaLoader {
      */
     private void markSuffix(int[] lastToFirst, long[] keys) throws InvalidLanguageModel {
         int existingLength = lastToFirst.length - 1;
-        while (existingLength > 1 && tables.tables[existingLength - 2].find(keys[existingLength - 2]) == HashTable.ABSENT) {
+        while (existingLength > 1
+                && tables.tables[existingLength - 2].find(keys[existingLength - 2]) == HashTable.ABSENT) {
             existingLength--;
         }
-        long at = existingLength == 1 ? tables.unigram(lastToFirst[0]) : tables.tables[existingLength - 2].find(keys[existingLength - 2]);
+        long at = existingLength == 1
+                ? tables.unigram(lastToFirst[0])
+                : tables.tables[existingLength - 2].find(keys[existingLength - 2]);
         float probability = -Math.abs(tables.bytes.getFloat(at));
         markLeftExtension(at);
         long[] contexts = keys(lastToFirst, 1, lastToFirst.length);

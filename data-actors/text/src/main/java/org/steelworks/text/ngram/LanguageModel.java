@@ -61,7 +61,8 @@ public final class LanguageModel {
         }
         // The vocabulary strings start with "<unk>". If it is not here, the layout does not match the header.
         if (header.hasWords()
-                && (end + UNKNOWN_WORD_BYTES > bytes.size() || (bytes.getLong(end) & 0xFFFFFFFFFFFFL) != 0x003E6B6E753CL)) {
+                && (end + UNKNOWN_WORD_BYTES > bytes.size()
+                        || (bytes.getLong(end) & 0xFFFFFFFFFFFFL) != 0x003E6B6E753CL)) {
             throw new InvalidLanguageModel("its words are not where they should be; build it again");
         }
         return tables;
@@ -97,7 +98,7 @@ public final class LanguageModel {
 
     /** The preceding words that can affect the next score, most recent first, with their back-off weights. */
     private final class Context {
-        private final NGramTables.Found found = new NGramTables.Found();
+        private final NGramTables.Match found = new NGramTables.Match();
         private int[] words;
         private float[] backoffs;
         private int length;

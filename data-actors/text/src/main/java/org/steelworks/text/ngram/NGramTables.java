@@ -2,7 +2,7 @@ package org.steelworks.text.ngram;
 
 /**
  * Looks up n-grams from right to left: first a word's unigram, then the bigram with the preceding word, and so on.
- * Implementations are thread-safe, because the state between steps is in the caller's {@link Found}.
+ * Implementations are thread-safe, because the state between steps is in the caller's {@link Match}.
  */
 interface NGramTables {
     /** The length of the longest n-grams, at least 2. */
@@ -12,7 +12,7 @@ interface NGramTables {
     int word(long hash);
 
     /** Starts a lookup with the unigram of {@code word}. */
-    void unigram(int word, Found match);
+    void unigram(int word, Match match);
 
     /**
      * Extends the match by one word on the left, to an n-gram below the highest order.
@@ -21,13 +21,13 @@ interface NGramTables {
      * @param word the word to prepend
      * @return whether the n-gram exists. If not, {@code match} is no longer valid
      */
-    boolean middle(int length, int word, Found match);
+    boolean middle(int length, int word, Match match);
 
     /** Extends the match to an n-gram of the highest order. Only its probability is set. */
-    boolean longest(int word, Found match);
+    boolean longest(int word, Match match);
 
     /** The most recently matched n-gram. */
-    final class Found {
+    final class Match {
         /** The log10 probability, which is never positive. */
         float probability;
         /** The log10 back-off weight. */

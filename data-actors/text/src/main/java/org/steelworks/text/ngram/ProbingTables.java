@@ -115,13 +115,13 @@ final class ProbingTables implements NGramTables {
     }
 
     @Override
-    public void unigram(int word, Found match) {
+    public void unigram(int word, Match match) {
         match.node = word;
         read(unigram(word), match);
     }
 
     @Override
-    public boolean middle(int length, int word, Found match) {
+    public boolean middle(int length, int word, Match match) {
         match.node = key(match.node, word);
         long at = tables[length - 2].find(match.node);
         if (at == HashTable.ABSENT) {
@@ -131,7 +131,7 @@ final class ProbingTables implements NGramTables {
         return true;
     }
 
-    private void read(long at, Found match) {
+    private void read(long at, Match match) {
         int probability = bytes.getInt(at);
         match.probability = Float.intBitsToFloat(probability | SIGN);
         match.extendsLeft = (probability & SIGN) == 0;
@@ -139,7 +139,7 @@ final class ProbingTables implements NGramTables {
     }
 
     @Override
-    public boolean longest(int word, Found match) {
+    public boolean longest(int word, Match match) {
         long at = tables[tables.length - 1].find(key(match.node, word));
         if (at == HashTable.ABSENT) {
             return false;

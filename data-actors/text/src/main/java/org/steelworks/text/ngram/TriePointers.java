@@ -65,7 +65,7 @@ record TriePointers(LargeBytes bytes, int lowBits, long array, long entries, lon
      * @param bit the bit offset of its pointer from {@code base}
      * @param stride the number of bits per n-gram
      */
-    void read(long base, long index, long bit, int stride, NGramTables.Found match) {
+    void read(long base, long index, long bit, int stride, NGramTables.Match match) {
         match.node = PackedBits.read(bytes, base, bit, lowBits);
         match.nodeEnd = PackedBits.read(bytes, base, bit + stride, lowBits);
         if (entries > 0) {

@@ -90,7 +90,7 @@ final class TrieTables implements NGramTables {
     }
 
     @Override
-    public void unigram(int word, Found match) {
+    public void unigram(int word, Match match) {
         long at = unigrams + (long) word * UNIGRAM_BYTES;
         match.probability = bytes.getFloat(at);
         match.backoff = bytes.getFloat(at + 4);
@@ -100,7 +100,7 @@ final class TrieTables implements NGramTables {
     }
 
     @Override
-    public boolean middle(int length, int word, Found match) {
+    public boolean middle(int length, int word, Match match) {
         Level level = levels[length - 2];
         long index = find(level, word, match);
         if (index < 0) {
@@ -113,7 +113,7 @@ final class TrieTables implements NGramTables {
     }
 
     @Override
-    public boolean longest(int word, Found match) {
+    public boolean longest(int word, Match match) {
         Level level = levels[levels.length - 1];
         long index = find(level, word, match);
         if (index < 0) {
@@ -124,7 +124,7 @@ final class TrieTables implements NGramTables {
     }
 
     /** The index of the n-gram in the current child range that starts with this word, or -1. */
-    private long find(Level level, int word, Found match) {
+    private long find(Level level, int word, Match match) {
         long low = match.node;
         // A corrupt file must not cause a read outside the level.
         long high = Math.min(match.nodeEnd, level.count);

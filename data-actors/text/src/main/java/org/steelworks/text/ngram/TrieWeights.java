@@ -59,7 +59,7 @@ final class TrieWeights {
     }
 
     /** Reads the weights of an n-gram of {@code length} words, at bit offset {@code bit} from {@code base}. */
-    void readMiddle(int length, long base, long bit, NGramTables.Found match) {
+    void readMiddle(int length, long base, long bit, NGramTables.Match match) {
         if (quantized) {
             long probabilities = start + HEADER_BYTES + (length - 2) * tableBytesPerOrder();
             long backoffs = probabilities + ((long) Float.BYTES << probabilityBits);
@@ -72,7 +72,7 @@ final class TrieWeights {
     }
 
     /** Reads the probability of a highest-order n-gram. */
-    void readLongest(long base, long bit, NGramTables.Found match) {
+    void readLongest(long base, long bit, NGramTables.Match match) {
         match.probability = quantized
                 ? quantizedProbability(start + HEADER_BYTES + (order - 2) * tableBytesPerOrder(), base, bit)
                 : plainProbability(base, bit);

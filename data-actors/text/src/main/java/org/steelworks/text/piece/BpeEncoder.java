@@ -69,7 +69,8 @@ final class BpeEncoder implements PieceEncoder {
                 }
                 int userDefinedLength = userDefined.longestMatch(text, at, length);
                 starts[count] = at;
-                lengths[count] = userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, at, length);
+                lengths[count] =
+                        userDefinedLength > 0 ? userDefinedLength : PieceBytes.sequenceLength(text, at, length);
                 frozen[count] = userDefinedLength > 0;
                 at += lengths[count++];
             }

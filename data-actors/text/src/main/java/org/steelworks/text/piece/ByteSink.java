@@ -25,7 +25,8 @@ final class ByteSink {
     private void reserve(int extraBytes) {
         if (extraBytes > bytes.length - length) {
             // Throws for a text whose normalized form is longer than any array.
-            bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(length, extraBytes), (int) Math.min(2L * length, 1 << 30)));
+            bytes = Arrays.copyOf(
+                    bytes, Math.max(Math.addExact(length, extraBytes), (int) Math.min(2L * length, 1 << 30)));
         }
     }
 

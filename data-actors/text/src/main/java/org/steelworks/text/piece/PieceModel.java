@@ -53,7 +53,11 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
      * @param escapeSpaces whether to replace spaces with U+2581
      */
     record NormalizationRules(
-            byte[] charsMap, boolean addPrefixSpace, boolean addSuffixSpace, boolean collapseSpaces, boolean escapeSpaces) {}
+            byte[] charsMap,
+            boolean addPrefixSpace,
+            boolean addSuffixSpace,
+            boolean collapseSpaces,
+            boolean escapeSpaces) {}
 
     PieceModel {
         pieces = List.copyOf(pieces);

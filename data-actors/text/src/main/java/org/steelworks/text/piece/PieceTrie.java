@@ -24,8 +24,8 @@ final class PieceTrie {
             bytes += wanted.test(piece.kind()) ? piece.utf8().length : 0;
         }
         if (bytes >= MAX_TOTAL_BYTES) {
-            throw new InvalidPieceModel(
-                    "the SentencePiece model has " + bytes + " bytes of pieces; at most " + MAX_TOTAL_BYTES + " are supported");
+            throw new InvalidPieceModel("the SentencePiece model has " + bytes + " bytes of pieces; at most "
+                    + MAX_TOTAL_BYTES + " are supported");
         }
         int slots = Integer.highestOneBit((int) bytes + 1) * 4;
         keys = new int[slots];

@@ -25,10 +25,12 @@ final class DefinitionForms {
             List.of("type", "dropout", "unk_token", "fuse_unk", "byte_fallback", "ignore_merges", "vocab", "merges");
 
     /** A key that older library versions omit, with its default value. */
-    private record Young(String key, boolean defaultValue) {}
+    private record NewerKey(String key, boolean defaultValue) {}
 
-    private static final List<Young> NEWER_KEYS =
-            List.of(new Young("ignore_merges", false), new Young("byte_fallback", false), new Young("use_regex", true));
+    private static final List<NewerKey> NEWER_KEYS = List.of(
+            new NewerKey("ignore_merges", false),
+            new NewerKey("byte_fallback", false),
+            new NewerKey("use_regex", true));
 
     private DefinitionForms() {}
 
@@ -136,7 +138,7 @@ final class DefinitionForms {
         }
     }
 
-    private static void omitIfDefault(ObjectNode form, Young newerKey) {
+    private static void omitIfDefault(ObjectNode form, NewerKey newerKey) {
         for (JsonNode holder : form.findParents(newerKey.key())) {
             if (holder.path(newerKey.key()).asBoolean() == newerKey.defaultValue()) {
                 ((ObjectNode) holder).remove(newerKey.key());

@@ -28,14 +28,14 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
     }
 
     /** The built-in encoder, with the settings that it needs besides the vocabulary and merges. */
-    record ByteLevel(ByteLevelBpe.Steps steps, List<AddedToken> added, String reason) implements Decision {}
+    record ByteLevel(ByteLevelBpe.Options steps, List<AddedToken> added, String reason) implements Decision {}
 
     /** Hugging Face's library. */
     record Library(String reason) implements Decision {}
 
     /** Thrown for a component that the built-in encoder does not support. */
-    private static final class Unknown extends RuntimeException {
-        Unknown(String reason) {
+    private static final class Unsupported extends RuntimeException {
+        Unsupported(String reason) {
             super(reason, null, false, false);
         }
     }
@@ -44,7 +44,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
     static Decision decide(JsonNode definition, Vocabulary vocabulary, MergeList merges) {
         try {
             return new EngineRule(definition, vocabulary, merges).byteLevel();
-        } catch (Unknown e) {
+        } catch (Unsupported e) {
             return new Library("ids come from Hugging Face's library: " + e.getMessage());
         }
     }
@@ -68,14 +68,14 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
                 : sequence ? PrefixSpace.BEFORE_WORD : PrefixSpace.BEFORE_TEXT;
         boolean ignoreMerges = definition.path("model").path("ignore_merges").asBoolean(false);
         return new ByteLevel(
-                new ByteLevelBpe.Steps(usesNfc, words, prefix, ignoreMerges),
+                new ByteLevelBpe.Options(usesNfc, words, prefix, ignoreMerges),
                 added(),
                 "ids come from our encoder for byte-level BPE, with the split of " + words);
     }
 
     private static void check(boolean supported, String reason) {
         if (!supported) {
-            throw new Unknown(reason);
+            throw new Unsupported(reason);
         }
     }
 
@@ -155,7 +155,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
                 return candidate;
             }
         }
-        throw new Unknown("it splits with a pattern of its own");
+        throw new Unsupported("it splits with a pattern of its own");
     }
 
     /** Reads the added tokens, and checks that the library would assign the same IDs as the file declares. */

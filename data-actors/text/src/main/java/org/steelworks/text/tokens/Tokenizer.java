@@ -13,8 +13,8 @@ import java.util.OptionalInt;
 import java.util.stream.IntStream;
 import org.steelworks.text.bpe.ByteLevelBpe;
 import org.steelworks.text.chat.ChatRenderer;
-import org.steelworks.text.chat.OwnTemplate;
-import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.ModelTemplate;
+import org.steelworks.text.chat.SpecialTokenMatcher;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
@@ -62,8 +62,8 @@ public final class Tokenizer implements AutoCloseable {
             TokenizerFolder folder, TokenizerDefinition definition, EngineRule.Decision decision) throws IOException {
         if (decision instanceof EngineRule.ByteLevel byteLevel) {
             try {
-                ByteLevelBpe encoder =
-                        new ByteLevelBpe(byteLevel.steps(), definition.vocabulary(), definition.merges(), byteLevel.added());
+                ByteLevelBpe encoder = new ByteLevelBpe(
+                        byteLevel.steps(), definition.vocabulary(), definition.merges(), byteLevel.added());
                 return new ByteLevelEngine(encoder, folder.toString());
             } catch (IllegalArgumentException e) {
                 throw new InvalidTokenizer(
@@ -154,13 +154,13 @@ public final class Tokenizer implements AutoCloseable {
     }
 
     /** A chat template with the added tokens of this tokenizer. */
-    public ChatRenderer renderer(OwnTemplate template) {
+    public ChatRenderer renderer(ModelTemplate template) {
         return new ChatRenderer(template, special().byText().keySet(), special().ordinary());
     }
 
     /** Encodes a rendered conversation. Special-token strings inside messages are encoded as plain text. */
-    public int[] encodeChat(MarkedText text, SpelledTokens tokens) {
-        List<SpelledTokens.Piece> pieces = tokens.split(text);
+    public int[] encodeChat(MarkedText text, SpecialTokenMatcher tokens) {
+        List<SpecialTokenMatcher.Piece> pieces = tokens.split(text);
         return pieces.size() == 1
                 ? ids(pieces.get(0))
                 : pieces.stream()
@@ -168,15 +168,15 @@ public final class Tokenizer implements AutoCloseable {
                         .toArray();
     }
 
-    private int[] ids(SpelledTokens.Piece piece) {
+    private int[] ids(SpecialTokenMatcher.Piece piece) {
         return piece.isLiteral() ? encodeLiterally(piece.text()) : encode(piece.text());
     }
 
     private static String requireValid(String text) {
         int invalidIndex = unpairedSurrogate(text);
         if (invalidIndex >= 0) {
-            throw new IllegalArgumentException(
-                    "the text holds half of a surrogate pair at UTF-16 index " + invalidIndex + ": it is not valid Unicode");
+            throw new IllegalArgumentException("the text holds half of a surrogate pair at UTF-16 index " + invalidIndex
+                    + ": it is not valid Unicode");
         }
         return text;
     }

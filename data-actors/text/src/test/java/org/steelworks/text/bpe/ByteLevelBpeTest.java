@@ -9,8 +9,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ByteLevelBpeTest {
-    private static final ByteLevelBpe.Steps STEPS =
-            new ByteLevelBpe.Steps(true, WordSplit.QWEN2, ByteLevelBpe.PrefixSpace.NOWHERE, false);
+    private static final ByteLevelBpe.Options STEPS =
+            new ByteLevelBpe.Options(true, WordSplit.QWEN2, ByteLevelBpe.PrefixSpace.NOWHERE, false);
 
     private final Vocabulary vocabulary = new Vocabulary();
     private final MergeList merges = new MergeList();

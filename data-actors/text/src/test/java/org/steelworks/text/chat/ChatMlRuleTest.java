@@ -46,7 +46,7 @@ class ChatMlRuleTest {
     }
 
     private static Optional<ChatTemplate> decide(String template) {
-        return ChatMlRule.decide(OwnTemplate.of(template, Map.of("bos_token", "<s>", "eos_token", "</s>")));
+        return ChatMlRule.decide(ModelTemplate.of(template, Map.of("bos_token", "<s>", "eos_token", "</s>")));
     }
 
     private static String template(String name) throws IOException {

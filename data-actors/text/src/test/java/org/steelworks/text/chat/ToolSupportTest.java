@@ -17,7 +17,7 @@ class ToolSupportTest {
                     + "{{ raise_exception('id') if m.role == 'tool' and m.tool_call_id | length != 9 }}";
 
     private static List<ChatMessage> adapt(String turn, List<ChatMessage> messages) {
-        OwnTemplate template = OwnTemplate.of(
+        ModelTemplate template = ModelTemplate.of(
                 "{% for m in messages %}[{{ m.role }}]{{ m.content }}" + turn + "<end>{% endfor %}", Map.of());
         return ToolSupport.of(template).adapt(new ChatRequest(messages)).messages();
     }

@@ -111,7 +111,8 @@ final class LabelModelTest {
         assertThatThrownBy(() -> open("empty", new byte[0])).hasMessageContaining("it is not a fastText model");
         assertThatThrownBy(() -> open("new", with(valid, VERSION, 13))).hasMessageContaining("version 13");
         assertThatThrownBy(() -> open("loss", with(valid, LOSS, 5))).hasMessageContaining("its loss has number 5");
-        assertThatThrownBy(() -> open("long", with(valid, MAX_CHAR_NGRAM, 1000))).hasMessageContaining("1000 characters");
+        assertThatThrownBy(() -> open("long", with(valid, MAX_CHAR_NGRAM, 1000)))
+                .hasMessageContaining("1000 characters");
         assertThatThrownBy(() -> open("kind", with(valid, MODEL, 2))).hasMessageContaining("word vectors");
         assertThatThrownBy(() -> LabelModel.open(FastTextCases.file("vectors.bin"), MEMORY))
                 .hasMessageContaining("it has no labels");

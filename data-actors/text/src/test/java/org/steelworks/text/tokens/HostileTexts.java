@@ -135,7 +135,8 @@ public final class HostileTexts {
 
     private void append(StringBuilder text) {
         switch (random.nextInt(12)) {
-            case 0 -> text.append(extraSnippets.isEmpty() ? "" : extraSnippets.get(random.nextInt(extraSnippets.size())));
+            case 0 ->
+                text.append(extraSnippets.isEmpty() ? "" : extraSnippets.get(random.nextInt(extraSnippets.size())));
             case 1 -> text.append(" ".repeat(1 + random.nextInt(30)));
             case 2 -> text.appendCodePoint(anyCodePoint(Character.MAX_CODE_POINT));
             case 3 -> text.appendCodePoint(anyCodePoint(0x3FFF));

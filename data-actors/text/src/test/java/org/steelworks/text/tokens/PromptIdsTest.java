@@ -30,9 +30,12 @@ class PromptIdsTest {
                     golden.get("definitions").get(testCase.get("kind").asText()).deepCopy();
             Files.writeString(
                     folder.resolve("tokenizer.json"),
-                    definition.set("post_processor", testCase.get("post_processor")).toString());
+                    definition
+                            .set("post_processor", testCase.get("post_processor"))
+                            .toString());
             Files.writeString(
-                    folder.resolve("tokenizer_config.json"), testCase.get("config").toString());
+                    folder.resolve("tokenizer_config.json"),
+                    testCase.get("config").toString());
             try (Tokenizer tokenizer = Tokenizer.open(folder)) {
                 for (JsonNode expected : testCase.get("texts")) {
                     String text = expected.get("text").asText();

@@ -20,7 +20,8 @@ public final class CevalAnswer {
             .add("begins with X", "^[(（]?([A-D])(?:[。)）.，,．：:]|$)");
     private static final LetterRules FINAL_ANSWER_RULES =
             new LetterRules().add("final answer is X", "最终答案是" + gap(10) + "([A-D])(?:选项)?" + END);
-    private static final LetterRules FIRST_LETTER_RULES = new LetterRules().add("first letter", "(?<![a-zA-Z])([A-D])(?![a-zA-Z=])");
+    private static final LetterRules FIRST_LETTER_RULES =
+            new LetterRules().add("first letter", "(?<![a-zA-Z])([A-D])(?![a-zA-Z=])");
 
     private CevalAnswer() {}
 
@@ -29,7 +30,7 @@ public final class CevalAnswer {
      * @param chainOfThought whether the prompt asked for a chain of thought. If so, only the text after the last "final
      *     answer" is used.
      */
-    public static Found of(String response, ChoiceItem item, boolean chainOfThought) {
+    public static ExtractedAnswer of(String response, ChoiceItem item, boolean chainOfThought) {
         int last = chainOfThought ? response.lastIndexOf(FINAL) : -1;
         String answer = last < 0 ? response : "答案" + response.substring(last + FINAL.length());
         String text = OptionTexts.toLetters(
@@ -37,15 +38,19 @@ public final class CevalAnswer {
                 item.options(),
                 option -> OptionTexts.stripTrailing(option, '。'),
                 0);
-        return EXPLICIT_RULES.find(text)
+        return EXPLICIT_RULES
+                .find(text)
                 .or(() -> FINAL_ANSWER_RULES.find(text))
                 .or(() -> FIRST_LETTER_RULES.find(text))
                 .orElseGet(() -> Similarity.closest(text, item));
     }
 
     /** Extracts the letter without preprocessing the text and without special handling of "final answer". */
-    public static Found ofRawText(String text, ChoiceItem item) {
-        return EXPLICIT_RULES.find(text).or(() -> FIRST_LETTER_RULES.find(text)).orElseGet(() -> Similarity.closest(text, item));
+    public static ExtractedAnswer ofRawText(String text, ChoiceItem item) {
+        return EXPLICIT_RULES
+                .find(text)
+                .or(() -> FIRST_LETTER_RULES.find(text))
+                .orElseGet(() -> Similarity.closest(text, item));
     }
 
     /**

@@ -32,11 +32,12 @@ public final class CmmluAnswer {
      * @param item the question. If no rule matches, its text seeds a random letter. Steel-LLM also picks a random
      *     letter then.
      */
-    public static Found of(String response, ChoiceItem item) {
+    public static ExtractedAnswer of(String response, ChoiceItem item) {
         if (!response.isEmpty() && response.charAt(0) >= 'A' && response.charAt(0) <= 'D') {
-            return new Found(response.substring(0, 1), "begins with X");
+            return new ExtractedAnswer(response.substring(0, 1), "begins with X");
         }
-        return EXPLICIT_RULES.find(response)
+        return EXPLICIT_RULES
+                .find(response)
                 .or(() -> lastBefore(CHOSEN, response, "X…当选"))
                 .or(() -> lastBefore(RIGHT, response, "X…正确"))
                 .or(() -> IS.find(response))
@@ -45,27 +46,27 @@ public final class CmmluAnswer {
     }
 
     /** Returns the last letter before the keyword that ends the leftmost match. */
-    private static Optional<Found> lastBefore(Pattern pattern, String response, String rule) {
-        Optional<Found> found = Optional.empty();
+    private static Optional<ExtractedAnswer> lastBefore(Pattern pattern, String response, String rule) {
+        Optional<ExtractedAnswer> found = Optional.empty();
         Matcher matcher = pattern.matcher(response);
         while (matcher.find()) {
-            found = Optional.of(new Found(matcher.group(1), rule));
+            found = Optional.of(new ExtractedAnswer(matcher.group(1), rule));
             matcher = pattern.matcher(matcher.group().substring(1));
         }
         return found;
     }
 
-    private static Optional<Found> onlyLetter(String response) {
+    private static Optional<ExtractedAnswer> onlyLetter(String response) {
         Matcher matcher = LETTER.matcher(response);
         if (!matcher.find()) {
             return Optional.empty();
         }
         String letter = matcher.group();
-        return matcher.find() ? Optional.empty() : Optional.of(new Found(letter, "only letter"));
+        return matcher.find() ? Optional.empty() : Optional.of(new ExtractedAnswer(letter, "only letter"));
     }
 
-    private static Found randomLetter(ChoiceItem item) {
+    private static ExtractedAnswer randomLetter(ChoiceItem item) {
         int letter = new SplittableRandom(item.question().hashCode()).nextInt(ChoiceItem.LETTERS.size());
-        return new Found(ChoiceItem.LETTERS.get(letter), Similarity.NONE);
+        return new ExtractedAnswer(ChoiceItem.LETTERS.get(letter), Similarity.NONE);
     }
 }

@@ -18,24 +18,24 @@ public final class CodeAnswer {
      * @param response the generated text
      * @param function the name of the requested function
      */
-    public static Found of(String response, String function) {
+    public static ExtractedAnswer of(String response, String function) {
         String signature = "def[" + PythonSource.SPACE + "]+" + Pattern.quote(function) + NAME_AND_ARGUMENTS;
         Matcher fenced =
                 pattern("```(?:[Pp]ython\\n)?.*?" + signature + "(.*?)\\n```").matcher(response);
         if (fenced.find()) {
-            return new Found(fenced.group(1), "function in a code block");
+            return new ExtractedAnswer(fenced.group(1), "function in a code block");
         }
         Matcher named = pattern(signature + BODY).matcher(response);
         if (named.find()) {
-            return new Found(named.group(1), "function");
+            return new ExtractedAnswer(named.group(1), "function");
         }
         Matcher other = ANY_FUNCTION.matcher(response);
         if (other.find()) {
-            return new Found(other.group(1), "function of another name");
+            return new ExtractedAnswer(other.group(1), "function of another name");
         }
         return PythonText.strip(response).isEmpty()
-                ? new Found(response, Similarity.NONE)
-                : new Found(PythonSource.indent(response, "    "), "whole answer as the body");
+                ? new ExtractedAnswer(response, Similarity.NONE)
+                : new ExtractedAnswer(PythonSource.indent(response, "    "), "whole answer as the body");
     }
 
     private static Pattern pattern(String text) {

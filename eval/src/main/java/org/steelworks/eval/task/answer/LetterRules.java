@@ -23,11 +23,11 @@ final class LetterRules {
         return this;
     }
 
-    Optional<Found> find(String text) {
+    Optional<ExtractedAnswer> find(String text) {
         for (Rule rule : rules) {
             Matcher matcher = rule.pattern.matcher(text);
             if (matcher.find()) {
-                return Optional.of(new Found(matcher.group(1), rule.name));
+                return Optional.of(new ExtractedAnswer(matcher.group(1), rule.name));
             }
         }
         return Optional.empty();

@@ -23,13 +23,13 @@ public final class MmluAnswer {
 
     private MmluAnswer() {}
 
-    public static Found of(String response, ChoiceItem item) {
+    public static ExtractedAnswer of(String response, ChoiceItem item) {
         String text = OptionTexts.toLetters(
                 response,
                 item.options(),
                 option -> OptionTexts.stripTrailing(option, '.'),
                 Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE);
-        Optional<Found> letter = RULES.find(text);
+        Optional<ExtractedAnswer> letter = RULES.find(text);
         return letter.orElseGet(() -> Similarity.closest(text, item));
     }
 }

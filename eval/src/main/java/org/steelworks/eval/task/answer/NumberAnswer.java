@@ -30,7 +30,9 @@ public final class NumberAnswer {
     public static boolean same(String text, String reference) {
         OptionalDouble actual = value(text);
         OptionalDouble expected = value(reference);
-        return actual.isPresent() && expected.isPresent() && Math.abs(actual.getAsDouble() - expected.getAsDouble()) <= TOLERANCE;
+        return actual.isPresent()
+                && expected.isPresent()
+                && Math.abs(actual.getAsDouble() - expected.getAsDouble()) <= TOLERANCE;
     }
 
     private static OptionalDouble value(String text) {

@@ -12,7 +12,7 @@ final class Similarity {
     private Similarity() {}
 
     /** Returns the most similar option. The first one wins a tie. */
-    static Found closest(String answer, ChoiceItem item) {
+    static ExtractedAnswer closest(String answer, ChoiceItem item) {
         List<String> options = item.options();
         int best = 0;
         double bestScore = 0;
@@ -23,6 +23,6 @@ final class Similarity {
                 best = option;
             }
         }
-        return new Found(ChoiceItem.LETTERS.get(best), bestScore > 0 ? MOST_SIMILAR : NONE);
+        return new ExtractedAnswer(ChoiceItem.LETTERS.get(best), bestScore > 0 ? MOST_SIMILAR : NONE);
     }
 }

@@ -35,7 +35,8 @@ final class TextRatio {
         double partialWeight = lengthRatio <= LARGE_LENGTH_RATIO ? PARTIAL_WEIGHT : SMALL_PARTIAL_WEIGHT;
         double tokenRatio = Math.max(partialRatio(sorted(a), sorted(b)), partialTokenSetRatio(a, b));
         // multiply in the same order as thefuzz and RapidFuzz, because the last bit can decide a tie between options
-        return Math.max(Math.max(fullRatio, partialRatio(a, b) * partialWeight), tokenRatio * TOKEN_WEIGHT * partialWeight);
+        return Math.max(
+                Math.max(fullRatio, partialRatio(a, b) * partialWeight), tokenRatio * TOKEN_WEIGHT * partialWeight);
     }
 
     /** Lowercases the text, replaces everything except letters and digits with spaces, and trims it. */

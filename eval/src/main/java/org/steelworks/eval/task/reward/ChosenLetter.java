@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.steelworks.eval.task.answer.CevalAnswer;
 import org.steelworks.eval.task.answer.ChoiceItem;
-import org.steelworks.eval.task.answer.Found;
+import org.steelworks.eval.task.answer.ExtractedAnswer;
 import org.steelworks.eval.task.answer.MmluAnswer;
 
 /** A reward rule that checks the letter chosen for a four-option question. */
@@ -28,21 +28,21 @@ record ChosenLetter(Language language) implements RewardRule {
     }
 
     @Override
-    public Optional<Found> find(String text, AnswerKey key) {
+    public Optional<ExtractedAnswer> find(String text, AnswerKey key) {
         // empty option texts never match by similarity, so only explicit letters count
         List<String> options =
                 key.options().isEmpty() ? Collections.nCopies(ChoiceItem.LETTERS.size(), "") : key.options();
         ChoiceItem item = new ChoiceItem("", "", options, ChoiceItem.UNKNOWN);
-        Found found =
+        ExtractedAnswer found =
                 switch (language) {
                     case CHINESE -> CevalAnswer.ofRawText(text, item);
                     case ENGLISH -> MmluAnswer.of(text, item);
                 };
-        return Optional.of(found).filter(Found::found);
+        return Optional.of(found).filter(ExtractedAnswer::found);
     }
 
     @Override
-    public boolean isRight(Found found, AnswerKey key) {
+    public boolean isRight(ExtractedAnswer found, AnswerKey key) {
         return found.answer().equals(expected(key));
     }
 

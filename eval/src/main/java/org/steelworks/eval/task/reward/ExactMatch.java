@@ -29,7 +29,8 @@ public record ExactMatch() implements ExampleReward {
     public String problem(ObjectNode row) {
         JsonNode reference = row.path("answer");
         return reference.isContainerNode()
-                        || (!reference.isNull() && !FinalAnswer.of(reference.asText()).isBlank())
+                        || (!reference.isNull()
+                                && !FinalAnswer.of(reference.asText()).isBlank())
                 ? ""
                 : "it has no answer to compare with; add a field answer, or remove the row";
     }

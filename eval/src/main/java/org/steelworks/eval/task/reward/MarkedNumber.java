@@ -4,7 +4,7 @@ import java.math.BigDecimal;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.steelworks.eval.task.answer.Found;
+import org.steelworks.eval.task.answer.ExtractedAnswer;
 
 /**
  * A reward rule that checks the first number after {@code "#### "}, which is GSM8K's answer format. Numbers are
@@ -28,7 +28,9 @@ final class MarkedNumber implements RewardRule {
 
     @Override
     public Optional<String> canonical(AnswerKey key) {
-        String number = new BigDecimal(stripFormatting(keyNumber(key))).stripTrailingZeros().toPlainString();
+        String number = new BigDecimal(stripFormatting(keyNumber(key)))
+                .stripTrailingZeros()
+                .toPlainString();
         return Optional.of(number).filter(shortest -> !shortest.equals(expected(key)));
     }
 
@@ -41,12 +43,12 @@ final class MarkedNumber implements RewardRule {
     }
 
     @Override
-    public Optional<Found> find(String text, AnswerKey key) {
-        return marked(text).map(number -> new Found(number, "number behind ####"));
+    public Optional<ExtractedAnswer> find(String text, AnswerKey key) {
+        return marked(text).map(number -> new ExtractedAnswer(number, "number behind ####"));
     }
 
     @Override
-    public boolean isRight(Found found, AnswerKey key) {
+    public boolean isRight(ExtractedAnswer found, AnswerKey key) {
         return found.answer().equals(expected(key));
     }
 

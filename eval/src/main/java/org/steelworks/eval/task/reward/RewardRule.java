@@ -1,7 +1,7 @@
 package org.steelworks.eval.task.reward;
 
 import java.util.Optional;
-import org.steelworks.eval.task.answer.Found;
+import org.steelworks.eval.task.answer.ExtractedAnswer;
 
 /** Extracts an answer from a text and compares it with the answer key. Implementations are pure. */
 public interface RewardRule {
@@ -14,10 +14,10 @@ public interface RewardRule {
     }
 
     /** Extracts the answer from a text, or returns empty if there is none. */
-    Optional<Found> find(String text, AnswerKey key);
+    Optional<ExtractedAnswer> find(String text, AnswerKey key);
 
     /** Whether the extracted answer matches a valid key. */
-    boolean isRight(Found found, AnswerKey key);
+    boolean isRight(ExtractedAnswer found, AnswerKey key);
 
     /** Returns the rule for a recipe's {@code grpo.reward.name}. */
     static RewardRule named(String name) {

@@ -31,7 +31,9 @@ class AnswerRulesTest {
                     .lines()
                     .toList()) {
                 JsonNode testCase = json.readTree(line);
-                assertThat(found(testCase)).as(line).isEqualTo(testCase.path("answer").asText());
+                assertThat(found(testCase))
+                        .as(line)
+                        .isEqualTo(testCase.path("answer").asText());
                 cases++;
             }
         }
@@ -45,17 +47,19 @@ class AnswerRulesTest {
         ChoiceItem item = item(testCase.path("question").asText(), options.isEmpty() ? ANIMALS : options);
         return switch (testCase.path("set").asText()) {
             case "ceval" ->
-                CevalAnswer.of(response, item, testCase.path("reasoned").asBoolean()).answer();
+                CevalAnswer.of(response, item, testCase.path("reasoned").asBoolean())
+                        .answer();
             case "mmlu" -> MmluAnswer.of(response, item).answer();
             // the reference data has A wherever Steel-LLM picked a random letter
             case "cmmlu" -> {
-                Found found = CmmluAnswer.of(response, item);
+                ExtractedAnswer found = CmmluAnswer.of(response, item);
                 yield found.rule().equals(Similarity.NONE) ? "A" : found.answer();
             }
             default -> {
                 assertThat(NumberAnswer.last(response).orElse(null))
                         .isEqualTo(testCase.path("number").textValue());
-                yield "" + NumberAnswer.same(response, testCase.path("reference").asText());
+                yield ""
+                        + NumberAnswer.same(response, testCase.path("reference").asText());
             }
         };
     }
@@ -100,7 +104,7 @@ class AnswerRulesTest {
     void shouldReportNoAnswerAndPickADeterministicLetter() {
         ChoiceItem item = item("哪一层负责路由？", LAYERS);
 
-        Found found = CmmluAnswer.of("我不知道", item);
+        ExtractedAnswer found = CmmluAnswer.of("我不知道", item);
 
         assertThat(found.rule()).isEqualTo("no answer found");
         assertThat(CmmluAnswer.of("不清楚", item)).isEqualTo(found);

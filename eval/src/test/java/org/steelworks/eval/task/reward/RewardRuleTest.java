@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.eval.task.answer.Found;
+import org.steelworks.eval.task.answer.ExtractedAnswer;
 
 /** The expected letters follow Steel-LLM's functions. The expected numbers were derived from its strict rule. */
 class RewardRuleTest {
@@ -20,7 +20,7 @@ class RewardRuleTest {
     private static String extracted(String rule, String text, List<String> options) {
         return RewardRule.named(rule)
                 .find(text, new AnswerKey("A", options))
-                .map(Found::answer)
+                .map(ExtractedAnswer::answer)
                 .orElse("none");
     }
 

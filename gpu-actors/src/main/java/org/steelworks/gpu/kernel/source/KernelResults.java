@@ -30,11 +30,11 @@ public final class KernelResults {
      * @param requiredKernels the kernels that a run must call to get this name
      * @param lines a {@code kernel digest} line for each source in the group
      */
-    private record Known(String name, List<String> requiredKernels, Set<String> lines) {}
+    private record Group(String name, List<String> requiredKernels, Set<String> lines) {}
 
-    private final List<Known> groups;
+    private final List<Group> groups;
 
-    private KernelResults(List<Known> groups) {
+    private KernelResults(List<Group> groups) {
         this.groups = groups;
     }
 
@@ -51,13 +51,13 @@ public final class KernelResults {
     }
 
     static KernelResults parse(String table) {
-        List<Known> groups = new ArrayList<>();
+        List<Group> groups = new ArrayList<>();
         Set<String> current = new HashSet<>();
         for (String line : table.split("\n", -1)) {
             if (line.startsWith(RESULTS)) {
                 current = current.isEmpty() ? current : new HashSet<>();
                 List<String> words = List.of(line.strip().split(" ", -1));
-                groups.add(new Known(words.get(1), words.stream().skip(3).toList(), current));
+                groups.add(new Group(words.get(1), words.stream().skip(3).toList(), current));
             } else if (!line.isBlank() && !line.startsWith("#")) {
                 current.add(line.strip());
             }
@@ -76,7 +76,7 @@ public final class KernelResults {
         Set<String> lines = lines(used);
         return groups.stream()
                 .filter(group -> kernels.containsAll(group.requiredKernels) && group.lines.containsAll(lines))
-                .map(Known::name)
+                .map(Group::name)
                 .findFirst()
                 .orElseGet(() -> KernelSource.digest(used));
     }

@@ -47,7 +47,8 @@ public final class KernelSource {
         int number = 0;
         for (String line : text.split("\n", -1)) {
             number++;
-            boolean validStart = line.isEmpty() || line.startsWith("def ") || line.startsWith("#") || line.startsWith("  ");
+            boolean validStart =
+                    line.isEmpty() || line.startsWith("def ") || line.startsWith("#") || line.startsWith("  ");
             if (!validStart || line.indexOf('\t') >= 0 || line.indexOf('\r') >= 0) {
                 throw new IllegalArgumentException("kernel file " + name + ", line " + number
                         + ": must be empty, a comment, a definition or indented by spaces: " + line);

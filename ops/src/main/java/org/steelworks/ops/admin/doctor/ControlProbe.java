@@ -20,7 +20,7 @@ import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import org.steelworks.ops.admin.doctor.ControlTry.Reach;
+import org.steelworks.ops.admin.doctor.ControlProbeResult.Reach;
 
 /**
  * Tests the connection to a control node: connects and completes the TLS handshake as a node would, but sends no
@@ -46,24 +46,25 @@ final class ControlProbe {
         this.rejectionTimeout = rejectionTimeout;
     }
 
-    ControlTry reach(String host, int port) {
+    ControlProbeResult reach(String host, int port) {
         InetSocketAddress address;
         try {
             address = new InetSocketAddress(InetAddress.getByName(host), port);
         } catch (UnknownHostException e) {
-            return new ControlTry("", host, port, Reach.NO_ADDRESS, "");
+            return new ControlProbeResult("", host, port, Reach.NO_ADDRESS, "");
         }
         String from = from(address);
-        try (Socket socket = new ReadingOn()) {
+        try (Socket socket = new WriteErrorIgnoringSocket()) {
             socket.connect(address, (int) timeout.toMillis());
-            return handshake(socket, new ControlTry(from, host, port, Reach.LET_IN, ""));
+            return handshake(socket, new ControlProbeResult(from, host, port, Reach.LET_IN, ""));
         } catch (SocketTimeoutException e) {
-            return new ControlTry(from, host, port, Reach.SILENT, "waited " + timeout.toSeconds() + " s");
+            return new ControlProbeResult(from, host, port, Reach.SILENT, "waited " + timeout.toSeconds() + " s");
         } catch (ConnectException e) {
             boolean refused = String.valueOf(e.getMessage()).contains("refused");
-            return new ControlTry(from, host, port, refused ? Reach.NOTHING_LISTENS : Reach.NO_WAY, e.getMessage());
+            return new ControlProbeResult(
+                    from, host, port, refused ? Reach.NOTHING_LISTENS : Reach.NO_WAY, e.getMessage());
         } catch (IOException e) {
-            return new ControlTry(from, host, port, Reach.NO_WAY, e.getMessage());
+            return new ControlProbeResult(from, host, port, Reach.NO_WAY, e.getMessage());
         }
     }
 
@@ -71,7 +72,7 @@ final class ControlProbe {
      * A socket that ignores write errors. A node that rejects a certificate may close the connection while the
      * handshake is still being sent, and only the next read reveals the reason.
      */
-    private static final class ReadingOn extends Socket {
+    private static final class WriteErrorIgnoringSocket extends Socket {
         @Override
         public OutputStream getOutputStream() throws IOException {
             return new FilterOutputStream(super.getOutputStream()) {
@@ -97,7 +98,7 @@ final class ControlProbe {
         }
     }
 
-    private ControlTry handshake(Socket socket, ControlTry success) {
+    private ControlProbeResult handshake(Socket socket, ControlProbeResult success) {
         try (SSLSocket tlsSocket =
                 (SSLSocket) keys.getSocketFactory().createSocket(socket, success.host(), success.port(), true)) {
             SSLParameters parameters = tlsSocket.getSSLParameters();
@@ -120,7 +121,7 @@ final class ControlProbe {
      * Waits for a possible rejection. The server checks the client certificate after the client's handshake has
      * finished, and sends nothing if it accepts the certificate.
      */
-    private ControlTry awaitAcceptance(SSLSocket tlsSocket, ControlTry success) throws IOException {
+    private ControlProbeResult awaitAcceptance(SSLSocket tlsSocket, ControlProbeResult success) throws IOException {
         tlsSocket.setSoTimeout((int) rejectionTimeout.toMillis());
         try {
             return tlsSocket.getInputStream().read() < 0
@@ -133,8 +134,8 @@ final class ControlProbe {
         }
     }
 
-    private static ControlTry withOutcome(ControlTry result, Reach reach, String detail) {
-        return new ControlTry(result.from(), result.host(), result.port(), reach, detail);
+    private static ControlProbeResult withOutcome(ControlProbeResult result, Reach reach, String detail) {
+        return new ControlProbeResult(result.from(), result.host(), result.port(), reach, detail);
     }
 
     private static Reach classifyFailure(IOException failure) {

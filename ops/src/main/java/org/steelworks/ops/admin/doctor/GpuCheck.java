@@ -26,7 +26,7 @@ import org.steelworks.gpu.selftest.TrainingRate;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.gpu.tensor.FlatVectors;
-import org.steelworks.gpu.tensor.HostPages;
+import org.steelworks.gpu.tensor.PinnedMemory;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.version.ProductVersion;
@@ -110,7 +110,7 @@ public final class GpuCheck {
                         StandardOpenOption.READ,
                         StandardOpenOption.WRITE,
                         StandardOpenOption.DELETE_ON_CLOSE);
-                HostPages pages = HostPages.of(Placement.CUDA)) {
+                PinnedMemory pages = PinnedMemory.of(Placement.CUDA)) {
             pages.pin(file.map(FileChannel.MapMode.READ_WRITE, 0, LOCKED_BYTES));
             return pages.allPinned()
                     ? Finding.ok("pinning", "the driver locks memory in /dev/shm")
@@ -152,7 +152,8 @@ public final class GpuCheck {
         for (int rows = MICRO_BATCH; rows >= 1; rows /= 2) {
             try {
                 double rate = TrainingRate.measure(gpu, weights, precision, rows, SEQUENCE_LENGTH, System::nanoTime);
-                double mfu = rate / SEQUENCE_LENGTH * FlopCount.ofSequence(TrainingRate.STEEL_LLM, SEQUENCE_LENGTH) / peak;
+                double mfu =
+                        rate / SEQUENCE_LENGTH * FlopCount.ofSequence(TrainingRate.STEEL_LLM, SEQUENCE_LENGTH) / peak;
                 speed.put("micro_batch", rows).put("tokens_per_second", rate).put("mfu", mfu);
                 addFinding(Finding.ok(
                         "speed",

@@ -20,7 +20,7 @@ import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.StreamPlan;
 import org.steelworks.ops.admin.join.Applicant;
 import org.steelworks.ops.admin.join.Enrolment;
-import org.steelworks.ops.admin.join.HostPlace;
+import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.JoinKeys;
@@ -54,8 +54,8 @@ public final class JoinCheck {
         // The registry can only be queried if a control node of this cluster is running.
         if (!bundle.roles().contains("control")
                 && facts.controls().stream()
-                        .anyMatch(control -> control.reach() == ControlTry.Reach.LET_IN
-                                || control.reach() == ControlTry.Reach.NOT_LET_IN)) {
+                        .anyMatch(control -> control.reach() == ControlProbeResult.Reach.LET_IN
+                                || control.reach() == ControlProbeResult.Reach.NOT_LET_IN)) {
             findings.add(registry(bundle));
         }
         return findings;
@@ -117,11 +117,14 @@ public final class JoinCheck {
     /** The node that this machine would run. */
     private record Candidate(String host, int port, int dataPort, int workers, LocalSettings local) {
         JoinFacts facts(
-                Instant now, Validity validity, Optional<LoopbackRule.Problem> loopback, List<ControlTry> controlProbes)
+                Instant now,
+                Validity validity,
+                Optional<LoopbackRule.Problem> loopback,
+                List<ControlProbeResult> controlProbes)
                 throws IOException {
             String bind = local.bind();
             String listenHost = bind.isEmpty() ? host : bind;
-            HostPlace location = HostPlace.of(listenHost);
+            HostLocation location = HostLocation.of(listenHost);
             AeronSettings aeron = DoctorSettings.aeron(local);
             return new JoinFacts(
                     now,
@@ -134,7 +137,7 @@ public final class JoinCheck {
                     ports(this, listenHost, location),
                     controlProbes,
                     mtu(listenHost, location),
-                    new JoinFacts.Needs(
+                    new JoinFacts.Requirements(
                             aeron.udpMtuBytes(),
                             aeron.folder(),
                             StreamPlan.sharedMemoryBytes(workers + 1, 1, aeron),
@@ -144,12 +147,14 @@ public final class JoinCheck {
         }
     }
 
-    private static List<JoinFacts.Port> ports(Candidate node, String listenHost, HostPlace location)
+    private static List<JoinFacts.Port> ports(Candidate node, String listenHost, HostLocation location)
             throws UnknownHostException {
         // Binding to another machine's address always fails, so test the port on the wildcard address in that case.
-        InetAddress bindAddress = location.local() ? InetAddress.getByName(listenHost) : new InetSocketAddress(0).getAddress();
+        InetAddress bindAddress =
+                location.local() ? InetAddress.getByName(listenHost) : new InetSocketAddress(0).getAddress();
         List<JoinFacts.Port> ports = new ArrayList<>();
-        ports.add(new JoinFacts.Port(false, node.port(), tcpBindError(new InetSocketAddress(bindAddress, node.port()))));
+        ports.add(
+                new JoinFacts.Port(false, node.port(), tcpBindError(new InetSocketAddress(bindAddress, node.port()))));
         // Port 0 means that the node picks free ports.
         int last = node.dataPort() == 0 ? 0 : node.dataPort() + node.workers();
         for (int port = node.dataPort(); port <= last; port++) {
@@ -176,8 +181,8 @@ public final class JoinCheck {
         }
     }
 
-    private static List<ControlTry> probeControlNodes(JoinBundle bundle, ControlProbe probe) {
-        List<ControlTry> results = new ArrayList<>();
+    private static List<ControlProbeResult> probeControlNodes(JoinBundle bundle, ControlProbe probe) {
+        List<ControlProbeResult> results = new ArrayList<>();
         String selfAddress = bundle.roles().contains("control") ? bundle.host() + ":" + bundle.port() : "";
         for (String control : bundle.control()) {
             if (!control.equals(selfAddress)) {
@@ -188,8 +193,9 @@ public final class JoinCheck {
         return results;
     }
 
-    private static int mtu(String listenHost, HostPlace location) throws IOException {
-        boolean onlyInterface = listenHost.equals("0.0.0.0") && location.localAddresses().size() == 1;
+    private static int mtu(String listenHost, HostLocation location) throws IOException {
+        boolean onlyInterface =
+                listenHost.equals("0.0.0.0") && location.localAddresses().size() == 1;
         if (!location.local() && !onlyInterface) {
             return 0;
         }

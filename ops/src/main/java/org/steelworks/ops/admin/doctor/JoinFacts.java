@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import org.steelworks.ops.admin.join.HostPlace;
+import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.LoopbackRule;
 
 /**
@@ -29,13 +29,13 @@ record JoinFacts(
         Instant validFrom,
         Instant issued,
         Instant expires,
-        HostPlace location,
+        HostLocation location,
         String bind,
         Optional<LoopbackRule.Problem> loopback,
         List<Port> ports,
-        List<ControlTry> controls,
+        List<ControlProbeResult> controls,
         int mtu,
-        Needs requirements,
+        Requirements requirements,
         long sharedFree,
         int socketBuffer) {
     JoinFacts {
@@ -59,5 +59,5 @@ record JoinFacts(
      * @param sharedBytes the shared memory that the node needs to start
      * @param socketBuffer the socket buffer size to request from the kernel, in bytes
      */
-    record Needs(int datagram, Path sharedFolder, long sharedBytes, int socketBuffer) {}
+    record Requirements(int datagram, Path sharedFolder, long sharedBytes, int socketBuffer) {}
 }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.steelworks.core.protocol.WireProtocol;
-import org.steelworks.ops.admin.join.HostPlace;
+import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.LoopbackRule;
 import org.steelworks.ops.platform.machine.ByteSize;
 
@@ -30,15 +30,16 @@ final class JoinRule {
      */
     static List<Finding> findings(String node, String host, JoinFacts facts) {
         List<Finding> findings = new ArrayList<>();
-        findings.add(
-                facts.loopback().map(JoinRule::loopback).orElseGet(() -> address(host, facts.bind(), facts.location())));
+        findings.add(facts.loopback()
+                .map(JoinRule::loopback)
+                .orElseGet(() -> address(host, facts.bind(), facts.location())));
         findings.add(certificate(node, host, facts));
         findings.add(clock(facts));
         findings.addAll(ports(facts.ports()));
         if (facts.controls().isEmpty()) {
             findings.add(Finding.ok("control node", "this machine is the control node: others join it"));
         }
-        for (ControlTry control : facts.controls()) {
+        for (ControlProbeResult control : facts.controls()) {
             findings.add(reach(control));
             if (control.connected()) {
                 findings.add(tls(control, facts.now()));
@@ -77,7 +78,7 @@ final class JoinRule {
                 : Finding.warning("address", problem.reason(), problem.advice());
     }
 
-    private static Finding address(String host, String bind, HostPlace location) {
+    private static Finding address(String host, String bind, HostLocation location) {
         if (!bind.isEmpty()) {
             return Finding.ok(
                     "address",
@@ -89,7 +90,8 @@ final class JoinRule {
         return location.resolved()
                 ? Finding.missing(
                         "address",
-                        "the file is for the machine at " + host + ", and this one has " + location.localAddressesText(),
+                        "the file is for the machine at " + host + ", and this one has "
+                                + location.localAddressesText(),
                         "create a file for this machine:  steel cert node NAME --host ADDRESS;  behind NAT, add "
                                 + " --bind 0.0.0.0")
                 : Finding.missing(
@@ -103,13 +105,15 @@ final class JoinRule {
         if (facts.now().isBefore(facts.validFrom())) {
             return Finding.missing(
                     item,
-                    "it is valid from " + facts.validFrom() + ", and the clock here says " + truncateToSeconds(facts.now()),
+                    "it is valid from " + facts.validFrom() + ", and the clock here says "
+                            + truncateToSeconds(facts.now()),
                     "set the clock of this machine, and check the clock of the machine that created the file");
         }
         return facts.now().isAfter(facts.expires())
                 ? Finding.missing(
                         item,
-                        "it expired on " + facts.expires() + ", and the clock here says " + truncateToSeconds(facts.now()),
+                        "it expired on " + facts.expires() + ", and the clock here says "
+                                + truncateToSeconds(facts.now()),
                         "set the clock, or make a new file:  steel cert node " + node + " --host " + host)
                 : Finding.ok(item, "valid until " + facts.expires());
     }
@@ -127,7 +131,8 @@ final class JoinRule {
                                 + " is a day slow makes the certificate invalid")
                 : Finding.ok(
                         "clock",
-                        localTimeText + ", after the file was made; steel status compares it with the control node's after the"
+                        localTimeText
+                                + ", after the file was made; steel status compares it with the control node's after the"
                                 + " join");
     }
 
@@ -141,8 +146,9 @@ final class JoinRule {
             String protocol = udp ? "UDP" : "TCP";
             List<JoinFacts.Port> protocolPorts =
                     ports.stream().filter(port -> port.udp() == udp).toList();
-            List<JoinFacts.Port> taken =
-                    protocolPorts.stream().filter(port -> !port.failure().isEmpty()).toList();
+            List<JoinFacts.Port> taken = protocolPorts.stream()
+                    .filter(port -> !port.failure().isEmpty())
+                    .toList();
             findings.add(
                     taken.isEmpty()
                             ? Finding.ok(protocol + " ports", range(protocolPorts) + " free")
@@ -166,7 +172,7 @@ final class JoinRule {
         return ports.stream().map(port -> Integer.toString(port.number())).collect(Collectors.joining(", "));
     }
 
-    private static Finding reach(ControlTry control) {
+    private static Finding reach(ControlProbeResult control) {
         String item = "control node";
         String to = control.host() + ", TCP port " + control.port();
         String route = "from " + control.from() + " to " + to;
@@ -196,7 +202,7 @@ final class JoinRule {
         };
     }
 
-    private static Finding tls(ControlTry control, Instant now) {
+    private static Finding tls(ControlProbeResult control, Instant now) {
         String item = "TLS";
         String address = control.host() + ":" + control.port();
         return switch (control.reach()) {
@@ -214,7 +220,8 @@ final class JoinRule {
             case OUT_OF_TIME ->
                 Finding.missing(
                         item,
-                        "the certificate of " + address + " is not valid at " + truncateToSeconds(now) + ", the time here",
+                        "the certificate of " + address + " is not valid at " + truncateToSeconds(now)
+                                + ", the time here",
                         "compare  date -u  on both machines");
             case NOT_LET_IN ->
                 Finding.missing(
@@ -231,7 +238,7 @@ final class JoinRule {
         };
     }
 
-    private static Finding mtu(int mtu, JoinFacts.Needs needs) {
+    private static Finding mtu(int mtu, JoinFacts.Requirements needs) {
         int packet = needs.datagram() + HEADER_BYTES;
         String requirementText = "steel.aeron.udp-mtu makes packets of " + packet;
         if (mtu == 0) {
@@ -249,7 +256,7 @@ final class JoinRule {
     }
 
     private static Finding sharedMemory(JoinFacts facts) {
-        JoinFacts.Needs needs = facts.requirements();
+        JoinFacts.Requirements needs = facts.requirements();
         String requirementText = "the node's streams need " + ByteSize.text(needs.sharedBytes());
         if (facts.sharedFree() < 0) {
             return Finding.missing(
@@ -260,7 +267,8 @@ final class JoinRule {
         return facts.sharedFree() < needs.sharedBytes()
                 ? Finding.missing(
                         "stream memory",
-                        needs.sharedFolder() + " has " + ByteSize.text(facts.sharedFree()) + " free, and " + requirementText,
+                        needs.sharedFolder() + " has " + ByteSize.text(facts.sharedFree()) + " free, and "
+                                + requirementText,
                         "mount it larger, for example  mount -o remount,size=2g " + needs.sharedFolder()
                                 + ",  or use fewer --workers")
                 : Finding.ok("stream memory", ByteSize.text(facts.sharedFree()) + " free; " + requirementText);

@@ -100,15 +100,15 @@ public record Fleet(Inventory inventory) {
     }
 
     /** Runs the check script on each machine, and returns the results by host name. */
-    public Map<String, RemoteShell.Answer> check(Map<String, Inventory.Host> hosts)
+    public Map<String, RemoteShell.Result> check(Map<String, Inventory.Host> hosts)
             throws IOException, InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(MAX_PARALLEL_CHECKS, Daemons.named("steel-hosts"));
         try {
-            List<Future<RemoteShell.Answer>> futures = new ArrayList<>();
+            List<Future<RemoteShell.Result>> futures = new ArrayList<>();
             hosts.values()
-                    .forEach(host ->
-                            futures.add(threads.submit(() -> new RemoteShell(inventory, host).run(CHECK, variables()))));
-            Map<String, RemoteShell.Answer> results = new LinkedHashMap<>();
+                    .forEach(host -> futures.add(
+                            threads.submit(() -> new RemoteShell(inventory, host).run(CHECK, variables()))));
+            Map<String, RemoteShell.Result> results = new LinkedHashMap<>();
             int i = 0;
             for (String name : hosts.keySet()) {
                 results.put(name, futures.get(i++).get());
@@ -122,12 +122,13 @@ public record Fleet(Inventory inventory) {
     }
 
     /** Starts or stops the nodes one at a time. Returns false at the first failure. */
-    public boolean turn(Map<String, Inventory.Host> hosts, boolean running, Consumer<String> progress) throws IOException {
+    public boolean turn(Map<String, Inventory.Host> hosts, boolean running, Consumer<String> progress)
+            throws IOException {
         for (Map.Entry<String, Inventory.Host> host : hosts.entrySet()) {
             String script = running
                     ? "if ( eval \"$running\" ) >/dev/null 2>&1; then echo 'runs already'; else eval \"$start\"; echo started; fi"
                     : "if ( eval \"$running\" ) >/dev/null 2>&1; then eval \"$stop\"; echo stopped; else echo 'does not run'; fi";
-            RemoteShell.Answer result =
+            RemoteShell.Result result =
                     new RemoteShell(inventory, host.getValue()).run(MERGE_STDERR + script, variables());
             progress.accept(host.getKey() + ": " + result.lastLine());
             if (!result.succeeded()) {
@@ -162,7 +163,7 @@ public record Fleet(Inventory inventory) {
             variables.put("release", release);
             variables.put("sum", sha256);
             variables.put("wait", Long.toString(joinTimeout.toSeconds()));
-            RemoteShell.Answer result = shell.run("mkdir -p \"$dir\"", variables);
+            RemoteShell.Result result = shell.run("mkdir -p \"$dir\"", variables);
             if (result.succeeded()) {
                 result = shell.copy(archive, remoteArchive);
             }

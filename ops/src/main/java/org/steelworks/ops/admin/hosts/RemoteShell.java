@@ -24,7 +24,7 @@ public final class RemoteShell {
      * A script's exit code and standard output. If ssh failed, or the script failed without output, the text has the
      * last lines of standard error instead.
      */
-    public record Answer(int exitCode, String text) {
+    public record Result(int exitCode, String text) {
         public boolean succeeded() {
             return exitCode == 0;
         }
@@ -45,12 +45,12 @@ public final class RemoteShell {
      *
      * @param variables the shell variables to define, with literal values
      */
-    public Answer run(String script, Map<String, String> variables) throws IOException {
+    public Result run(String script, Map<String, String> variables) throws IOException {
         return run(script, variables, Duration.ZERO);
     }
 
     /** Runs a script with the time limit extended by {@code extraTime}. */
-    Answer run(String script, Map<String, String> variables, Duration extraTime) throws IOException {
+    Result run(String script, Map<String, String> variables, Duration extraTime) throws IOException {
         StringBuilder text = new StringBuilder("set -e\n");
         variables.forEach((name, value) ->
                 text.append(name).append('=').append(quoted(value)).append('\n'));
@@ -63,7 +63,7 @@ public final class RemoteShell {
     }
 
     /** Copies a local file to a remote path. */
-    public Answer copy(Path file, String target) throws IOException {
+    public Result copy(Path file, String target) throws IOException {
         return ssh("cat > " + quoted(target), TIMEOUT_MINUTES, stdin -> Files.copy(file, stdin));
     }
 
@@ -72,7 +72,7 @@ public final class RemoteShell {
         void writeTo(OutputStream stdin) throws IOException;
     }
 
-    private Answer ssh(String command, long minutes, Input input) throws IOException {
+    private Result ssh(String command, long minutes, Input input) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"));
         arguments.addAll(options);
         arguments.addAll(List.of("--", host.address(), command));
@@ -87,7 +87,7 @@ public final class RemoteShell {
         }
     }
 
-    private static Answer awaitResult(ChildProcess process, long minutes) throws IOException {
+    private static Result awaitResult(ChildProcess process, long minutes) throws IOException {
         String text = new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8);
         int code = process.waitFor();
         if (process.timedOut()) {
@@ -96,8 +96,10 @@ public final class RemoteShell {
         // standard error also has the banners and warnings of ssh, so it is shown only for a failure
         if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
             String stderrTail = process.tail();
-            return new Answer(code, "ssh ended with code " + code + ": " + (stderrTail.isEmpty() ? "try it by hand" : stderrTail));
+            return new Result(
+                    code,
+                    "ssh ended with code " + code + ": " + (stderrTail.isEmpty() ? "try it by hand" : stderrTail));
         }
-        return new Answer(code, text);
+        return new Result(code, text);
     }
 }

@@ -65,8 +65,9 @@ public record Applicant(String name, String host, Integer port, Integer dataPort
         if (!bind.isEmpty()) {
             return "";
         }
-        HostPlace location = HostPlace.of(address);
-        String advice = ": give --host with an address of this machine (" + location.localAddressesText() + "), or omit it";
+        HostLocation location = HostLocation.of(address);
+        String advice =
+                ": give --host with an address of this machine (" + location.localAddressesText() + "), or omit it";
         if (!location.local()) {
             return address + (location.resolved() ? " is not this machine" : " cannot be resolved here") + advice;
         }

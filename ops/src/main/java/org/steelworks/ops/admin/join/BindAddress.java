@@ -17,7 +17,7 @@ public final class BindAddress {
         if (bind.isEmpty() || bind.equals(ALL_INTERFACES)) {
             return "";
         }
-        HostPlace location = HostPlace.of(bind);
+        HostLocation location = HostLocation.of(bind);
         String unusable = HostRule.refusal(bind);
         if (!unusable.isEmpty() || location.local()) {
             return unusable;

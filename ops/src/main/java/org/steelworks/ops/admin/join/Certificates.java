@@ -69,7 +69,8 @@ final class Certificates {
         return authority(issuer, subject, key, new BasicConstraints(0));
     }
 
-    private static X509Certificate authority(Issuer issuer, X500Name subject, PublicKey key, BasicConstraints constraints)
+    private static X509Certificate authority(
+            Issuer issuer, X500Name subject, PublicKey key, BasicConstraints constraints)
             throws GeneralSecurityException, IOException {
         JcaX509v3CertificateBuilder builder = builder(issuer, subject, key, Instant.now());
         builder.addExtension(Extension.basicConstraints, true, constraints);

@@ -78,8 +78,8 @@ public final class Enrolment {
             this.host = Applicant.routeTo(invitation.control());
         }
         this.port = Objects.requireNonNullElse(applicant.port(), stored == null ? DEFAULT_PORT : stored.port());
-        this.dataPort =
-                Objects.requireNonNullElse(applicant.dataPort(), stored == null ? DEFAULT_DATA_PORT : stored.dataPort());
+        this.dataPort = Objects.requireNonNullElse(
+                applicant.dataPort(), stored == null ? DEFAULT_DATA_PORT : stored.dataPort());
         String refusal = applicant.refusal(host, invitation.control());
         if (!refusal.isEmpty()) {
             throw new IOException(refusal);
@@ -178,7 +178,9 @@ public final class Enrolment {
         if (firstAttempt) {
             check();
         }
-        KeyPair pair = previousBundle == null ? pendingKey() : JoinKeys.of(previousBundle).pair();
+        KeyPair pair = previousBundle == null
+                ? pendingKey()
+                : JoinKeys.of(previousBundle).pair();
         byte[] proof = Certificates.sign(pair.getPrivate(), Enrol.claim(name, host));
         Enrolled answer;
         try {

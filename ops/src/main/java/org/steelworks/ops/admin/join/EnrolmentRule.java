@@ -27,7 +27,8 @@ public final class EnrolmentRule {
         }
         Instant revokedAt = registry.revoked().times().get(name);
         if (revokedAt != null && !terms.made().isAfter(revokedAt)) {
-            return name + " was revoked at " + revokedAt + ", and " + invitation + " is older than that" + NEW_INVITATION_HINT;
+            return name + " was revoked at " + revokedAt + ", and " + invitation + " is older than that"
+                    + NEW_INVITATION_HINT;
         }
         if (registry.uses().getOrDefault(terms.id(), 0) >= terms.uses()) {
             return invitation + " is used up (--uses " + terms.uses() + ")" + NEW_INVITATION_HINT;

@@ -84,7 +84,8 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
                     || parsed.authority() == null
                     || parsed.control() == null
                     || parsed.control().isEmpty()
-                    || !parsed.control().stream().allMatch(address -> address != null && address.matches(".+:[0-9]{1,5}"))
+                    || !parsed.control().stream()
+                            .allMatch(address -> address != null && address.matches(".+:[0-9]{1,5}"))
                     || !parsed.signedBy(parsed.root())) {
                 throw new IOException(damaged);
             }

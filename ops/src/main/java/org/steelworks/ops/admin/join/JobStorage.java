@@ -102,8 +102,8 @@ public record JobStorage(
 
     /** The message omits the address, because it may contain a password. */
     private static IllegalArgumentException invalidAddress(String reason) {
-        return new IllegalArgumentException(
-                "the address of the database " + reason + "; the format is postgresql://USER:PASSWORD@HOST:5432/DATABASE");
+        return new IllegalArgumentException("the address of the database " + reason
+                + "; the format is postgresql://USER:PASSWORD@HOST:5432/DATABASE");
     }
 
     /** Omits secrets. */

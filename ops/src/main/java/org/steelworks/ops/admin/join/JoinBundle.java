@@ -183,7 +183,7 @@ public record JoinBundle(
             // With a bind address, the host need not be local. It only has to route here from other machines.
             return "";
         }
-        HostPlace location = HostPlace.of(host);
+        HostLocation location = HostLocation.of(host);
         if (!location.resolved()) {
             return "it is for the machine " + host + ", a name that cannot be resolved here";
         }
@@ -204,13 +204,13 @@ public record JoinBundle(
     }
 
     static Optional<LoopbackRule.Problem> loopback(String host, List<String> control) throws IOException {
-        HostPlace location = HostPlace.of(host);
+        HostLocation location = HostLocation.of(host);
         if (!location.loopback()) {
             return Optional.empty();
         }
-        List<HostPlace> controls = new ArrayList<>();
+        List<HostLocation> controls = new ArrayList<>();
         for (String address : control) {
-            controls.add(HostPlace.of(address.substring(0, address.lastIndexOf(':'))));
+            controls.add(HostLocation.of(address.substring(0, address.lastIndexOf(':'))));
         }
         return LoopbackRule.decide(host, location, controls);
     }

@@ -28,7 +28,7 @@ public final class LoopbackRule {
      *
      * @param controls the locations of the control nodes
      */
-    static Optional<Problem> decide(String host, HostPlace location, List<HostPlace> controls) {
+    static Optional<Problem> decide(String host, HostLocation location, List<HostLocation> controls) {
         boolean fatal = controls.stream().anyMatch(control -> control.resolved() && !control.local());
         boolean explicitLoopback = host.matches(EXPLICIT_LOOPBACK);
         if (explicitLoopback && !fatal) {

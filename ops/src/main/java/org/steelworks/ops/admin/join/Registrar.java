@@ -73,7 +73,11 @@ final class Registrar {
     }
 
     /** @param members the names of the cluster's members, and whether each is a control node */
-    Registrar(JoinBundle bundle, X509Certificate root, RegistryDatabase database, Supplier<Map<String, Boolean>> members) {
+    Registrar(
+            JoinBundle bundle,
+            X509Certificate root,
+            RegistryDatabase database,
+            Supplier<Map<String, Boolean>> members) {
         this.bundle = bundle;
         this.root = root;
         this.database = database;
@@ -111,7 +115,8 @@ final class Registrar {
     private Usable check(Check check, InetAddress peerAddress) throws IOException, GeneralSecurityException {
         Invitation.Terms terms = terms(check.invitation(), check.name(), check.host(), peerAddress);
         Registry snapshot = change(same -> same);
-        throwIfRefused(EnrolmentRule.refusal(snapshot, terms, check.name(), members.get().keySet(), Instant.now()));
+        throwIfRefused(EnrolmentRule.refusal(
+                snapshot, terms, check.name(), members.get().keySet(), Instant.now()));
         return new Usable(terms.uses() - snapshot.uses().getOrDefault(terms.id(), 0));
     }
 
@@ -133,7 +138,8 @@ final class Registrar {
                 return before;
             }
             Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-            throwIfRefused(EnrolmentRule.refusal(before, terms, name, members.get().keySet(), now));
+            throwIfRefused(
+                    EnrolmentRule.refusal(before, terms, name, members.get().keySet(), now));
             // The invitation is newer than any revocation of the name, so this time is too, even if the local clock is
             // slow.
             Instant issued = now.isAfter(terms.made()) ? now : terms.made();
@@ -172,7 +178,8 @@ final class Registrar {
                 || !HostRule.refusal(host).isEmpty()) {
             throw new Refusal("the host must be a host name or an IPv4 address");
         }
-        if (bundle.control().stream().map(RegistryClient::host).anyMatch(host::equalsIgnoreCase) && !isAt(host, peerAddress)) {
+        if (bundle.control().stream().map(RegistryClient::host).anyMatch(host::equalsIgnoreCase)
+                && !isAt(host, peerAddress)) {
             throw new Refusal(host + " is the address of a control node, and the request came from "
                     + peerAddress.getHostAddress() + ": give this machine's own address with --host");
         }

@@ -132,7 +132,8 @@ public final class RegistryService implements AutoCloseable {
             listen();
             store(
                     registrar == null
-                            ? new RegistryClient(keys.context(), bundle.control()).ask(new Fetch(storedVersion), Current.class)
+                            ? new RegistryClient(keys.context(), bundle.control())
+                                    .ask(new Fetch(storedVersion), Current.class)
                             : registrar.fetchOwn(storedVersion));
             if (system != null) {
                 PeerCertificates.of(system.get()).downRevoked();

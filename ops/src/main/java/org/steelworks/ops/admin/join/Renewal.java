@@ -28,8 +28,8 @@ public final class Renewal {
             bundles.put(file, bundle);
         }
         if (bundles.isEmpty()) {
-            throw new IOException(
-                    folder + " has no join file to renew: copy the machines' *" + JoinBundle.EXTENSION + " files there");
+            throw new IOException(folder + " has no join file to renew: copy the machines' *" + JoinBundle.EXTENSION
+                    + " files there");
         }
         Authority renewed = authority.renew(folder);
         for (Map.Entry<Path, JoinBundle> entry : bundles.entrySet()) {

@@ -60,23 +60,24 @@ public final class ApiClient {
     private final Deque<URI> addresses;
 
     private URI cluster;
-    private final UserToken.Found token;
+    private final UserToken.ResolvedToken token;
     private final HttpClient http;
 
     /** @param sslContext the TLS context for an HTTPS cluster, or null for Java's default trust store */
-    public ApiClient(URI cluster, UserToken.Found token, SSLContext sslContext) {
+    public ApiClient(URI cluster, UserToken.ResolvedToken token, SSLContext sslContext) {
         this(List.of(cluster), token, sslContext);
     }
 
     /** Creates a client that fails over between control nodes. Any of them can serve any request. */
-    ApiClient(List<URI> addresses, UserToken.Found token, SSLContext sslContext) {
+    ApiClient(List<URI> addresses, UserToken.ResolvedToken token, SSLContext sslContext) {
         this.addresses = new ArrayDeque<>(addresses);
         this.cluster = this.addresses.remove();
         this.token = token;
         HttpClient.Builder client =
                 HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).version(HttpClient.Version.HTTP_1_1);
-        this.http =
-                sslContext == null ? client.build() : client.sslContext(sslContext).build();
+        this.http = sslContext == null
+                ? client.build()
+                : client.sslContext(sslContext).build();
     }
 
     /** Returns the cluster's members, workers and jobs. */
@@ -165,7 +166,8 @@ public final class ApiClient {
     }
 
     JsonNode revokeToken(String id) {
-        return json(send(request(TOKENS + "/" + requireValidName(id, "token", "token ls")).DELETE()));
+        return json(send(request(TOKENS + "/" + requireValidName(id, "token", "token ls"))
+                .DELETE()));
     }
 
     /** Whether a job of this token can read a path of the cluster, and what the cluster sees there. */
@@ -280,12 +282,16 @@ public final class ApiClient {
 
     private HttpResponse<byte[]> send(HttpRequest.Builder request) {
         boolean isGet = request.build().method().equals("GET");
-        boolean repeatable = isGet || request.build().headers().firstValue(IDEMPOTENCY_HEADER).isPresent();
+        boolean repeatable = isGet
+                || request.build().headers().firstValue(IDEMPOTENCY_HEADER).isPresent();
         // a GET tries each node twice: first with a short timeout, then with a long one, in case all are just busy
         int otherNodes = addresses.size();
-        for (int retriesLeft = isGet && otherNodes > 0 ? 2 * otherNodes + 1 : otherNodes; retriesLeft > 0; retriesLeft--) {
+        for (int retriesLeft = isGet && otherNodes > 0 ? 2 * otherNodes + 1 : otherNodes;
+                retriesLeft > 0;
+                retriesLeft--) {
             try {
-                return sendToCurrentNode(request.timeout(retriesLeft > otherNodes ? CONNECT_TIMEOUT : RESPONSE_TIMEOUT), () -> 0);
+                return sendToCurrentNode(
+                        request.timeout(retriesLeft > otherNodes ? CONNECT_TIMEOUT : RESPONSE_TIMEOUT), () -> 0);
             } catch (CommandFailure failure) {
                 Throwable cause = failure.getCause();
                 // a request that never connected had no effect, so it is safe to retry

@@ -27,8 +27,8 @@ final class ArchiveStream extends InputStream {
     private static final int MAX_DAMAGED_ATTEMPTS = 3;
 
     /** The cluster no longer has the version that was being received. */
-    static final class Changed extends IOException {
-        Changed(String reason) {
+    static final class VersionChangedException extends IOException {
+        VersionChangedException(String reason) {
             super(reason);
         }
     }
@@ -84,7 +84,7 @@ final class ArchiveStream extends InputStream {
             connection = openConnection.apply(query);
         }
         if (connection.getResponseCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
-            throw new Changed(field(connection.getErrorStream(), "detail"));
+            throw new VersionChangedException(field(connection.getErrorStream(), "detail"));
         }
         if (version == null) {
             readHeaders();
@@ -128,7 +128,7 @@ final class ArchiveStream extends InputStream {
     }
 
     /** Refills the buffer if it is empty. Returns false at the end of the archive. */
-    private boolean fill() throws Changed {
+    private boolean fill() throws VersionChangedException {
         try {
             for (int damaged = 0; !block.hasRemaining() && received < size; ) {
                 try {
@@ -138,7 +138,7 @@ final class ArchiveStream extends InputStream {
                                 "the block at byte " + received + " arrived damaged " + MAX_DAMAGED_ATTEMPTS
                                         + " times: check the network and any proxy between here and the cluster");
                     }
-                } catch (Changed e) {
+                } catch (VersionChangedException e) {
                     throw e;
                 } catch (IOException e) {
                     handleDisconnect(new CommandFailure(

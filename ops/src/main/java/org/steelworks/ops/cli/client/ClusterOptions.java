@@ -74,6 +74,8 @@ public final class ClusterOptions {
 
     private static CommandFailure invalidUrl(String origin, String value, Throwable cause) {
         return new CommandFailure(
-                CommandFailure.USAGE, origin + " '" + value + "' is not a valid URL: give one such as " + DEFAULT_URL, cause);
+                CommandFailure.USAGE,
+                origin + " '" + value + "' is not a valid URL: give one such as " + DEFAULT_URL,
+                cause);
     }
 }

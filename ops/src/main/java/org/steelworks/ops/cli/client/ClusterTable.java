@@ -74,7 +74,7 @@ final class ClusterTable {
 
     /** Prints the alerts, members, workers and jobs. */
     static void status(JsonNode status, PrintWriter out) {
-        AttentionList.print(status, out);
+        AlertList.print(status, out);
         MemberTable.print(status, out);
         out.println();
         fields(

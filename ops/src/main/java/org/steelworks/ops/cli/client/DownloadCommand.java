@@ -66,7 +66,7 @@ public final class DownloadCommand implements Callable<Integer> {
             try {
                 download(client, target);
                 break;
-            } catch (ArchiveStream.Changed e) {
+            } catch (ArchiveStream.VersionChangedException e) {
                 if (restarts == MAX_RESTARTS) {
                     throw new CommandFailure(
                             CommandFailure.FAILED, e.getMessage() + ": try again after the job has ended", e);

@@ -61,7 +61,8 @@ final class DownloadFolder implements Closeable {
             if (matcher.matches()
                     && name.endsWith("-" + suffix)
                     && (name.equals(temporary)
-                            || ProcessHandle.of(Long.parseLong(matcher.group(1))).isEmpty())) {
+                            || ProcessHandle.of(Long.parseLong(matcher.group(1)))
+                                    .isEmpty())) {
                 store.delete(name);
             }
         }

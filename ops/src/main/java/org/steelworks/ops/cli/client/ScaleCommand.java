@@ -18,10 +18,10 @@ public final class ScaleCommand implements Callable<Integer> {
     private JobOptions job;
 
     @ArgGroup(multiplicity = "1")
-    private Wanted wanted;
+    private WorkerCount wanted;
 
     /** The worker count, given as a parameter or as an option. */
-    private static final class Wanted {
+    private static final class WorkerCount {
         @Parameters(index = "1", paramLabel = "N", description = "Number of workers.")
         private Integer number;
 

@@ -125,7 +125,8 @@ public final class SubmitCommand implements Callable<Integer> {
      * Earlier versions sent the recipe without uploads, and with other default weights and template. If the key is taken, those forms are
      * tried too. They cannot create a job, because the key is taken.
      */
-    private JsonNode submitWithFallbacks(ApiClient client, ObjectNode body, Recipe resolved, Map<String, String> uploaded) {
+    private JsonNode submitWithFallbacks(
+            ApiClient client, ObjectNode body, Recipe resolved, Map<String, String> uploaded) {
         Recipe sent = RecipeInputs.remapPaths(resolved, uploaded);
         Recipe weighted = WeightDefault.ofEarlierVersions(resolved);
         List<Recipe> forms = List.of(
@@ -141,7 +142,8 @@ public final class SubmitCommand implements Callable<Integer> {
             } catch (CommandFailure refused) {
                 firstFailure = firstFailure == null ? refused : firstFailure;
                 if (!refused.getMessage().contains("[" + JobAnswer.Cause.KEY_REUSED.number() + "]")) {
-                    throw new CommandFailure(refused.exitCode(), withSourceLocations(refused.getMessage(), sent), refused);
+                    throw new CommandFailure(
+                            refused.exitCode(), withSourceLocations(refused.getMessage(), sent), refused);
                 }
             }
         }

@@ -13,7 +13,7 @@ public final class UserToken {
     private static final String VARIABLE = "STEEL_TOKEN";
 
     /** A token and the file or variable that it came from. */
-    record Found(String token, String origin) {}
+    record ResolvedToken(String token, String origin) {}
 
     private UserToken() {}
 
@@ -28,10 +28,10 @@ public final class UserToken {
     }
 
     /** Reads the token from the given file, else from {@code STEEL_TOKEN}, else from the user's token file. */
-    public static Found find(Path tokenFile) throws IOException {
+    public static ResolvedToken find(Path tokenFile) throws IOException {
         String environment = System.getenv(VARIABLE);
         if (tokenFile == null && environment != null && !environment.isBlank()) {
-            return new Found(validate(environment, VARIABLE), VARIABLE);
+            return new ResolvedToken(validate(environment, VARIABLE), VARIABLE);
         }
         Path file = tokenFile == null ? file() : tokenFile;
         if (tokenFile == null && !Files.exists(file)) {
@@ -40,7 +40,7 @@ public final class UserToken {
                     "there is no token: set " + VARIABLE + ", or give --token-file FILE (steel up prints the file's"
                             + " name and copies it to " + file + ")");
         }
-        return new Found(validate(Files.readString(file), file.toString()), file.toString());
+        return new ResolvedToken(validate(Files.readString(file), file.toString()), file.toString());
     }
 
     private static String validate(String text, String origin) {

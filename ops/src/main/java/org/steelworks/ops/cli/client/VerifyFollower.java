@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.ProgressLine;
-import org.steelworks.ops.node.wiring.EndSignals;
+import org.steelworks.ops.node.wiring.ShutdownSignals;
 
 /**
  * Submits a job that verifies another job's steps, and waits for the result. A termination signal stops the
@@ -52,19 +52,19 @@ public record VerifyFollower(ApiClient client, String run, PrintWriter out, Prin
         }
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("recipe", "kind: verify\nverify: " + steps + "\n").put("name", "ledger of " + run);
-        try (EndSignals signals = EndSignals.install()) {
+        try (ShutdownSignals signals = ShutdownSignals.install()) {
             String id = client.submit(body, null).path("id").asText();
             notes.println("job " + id + " verifies " + run);
             try {
                 return verdict(id, follow(id, progress, signals));
-            } catch (EndSignals.EndAsked interruption) {
+            } catch (ShutdownSignals.ShutdownRequested interruption) {
                 stop(id);
                 return interruption.exitCode();
             }
         }
     }
 
-    private JsonNode follow(String id, ProgressLine progress, EndSignals signals) throws InterruptedException {
+    private JsonNode follow(String id, ProgressLine progress, ShutdownSignals signals) throws InterruptedException {
         Outage outage = new Outage(notes, "the job keeps running");
         while (true) {
             signals.check();

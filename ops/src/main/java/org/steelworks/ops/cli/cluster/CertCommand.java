@@ -356,7 +356,8 @@ public final class CertCommand implements Runnable {
         RegistryAdministration.Revoked revoked = new RegistryAdministration(folder.dir).revoke(name, force);
         printNote(name + " is revoked. It still knows the data key: run steel cert rotate.");
         if (!revoked.invitation().isEmpty()) {
-            printNote("It may still have its invitation: run steel cert revoke --invitation " + revoked.invitation() + ".");
+            printNote("It may still have its invitation: run steel cert revoke --invitation " + revoked.invitation()
+                    + ".");
         }
         if (!revoked.unconfirmed().isEmpty()) {
             throw new CommandFailure(

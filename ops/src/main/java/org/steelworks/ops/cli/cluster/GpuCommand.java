@@ -62,7 +62,7 @@ public final class GpuCommand implements Runnable {
                 new CudaInstaller(installation, Wheel.pinned(), () -> Disk.freeBytes(installation.root()));
         boolean intact = installer.isIntact();
         if (!intact) {
-            try (Lines progress = new Lines(Invocation.of(spec))) {
+            try (InstallProgress progress = new InstallProgress(Invocation.of(spec))) {
                 installer.install(IndexSettings.read(HubSettings.ofProcess(), Path.of("/etc")), progress);
             }
         }
@@ -83,16 +83,17 @@ public final class GpuCommand implements Runnable {
         GpuSetup setupAfterInstall = GpuSetup.with(GpuSetup.Build.INSTALLED);
         if (!setupAfterInstall.ready()) {
             throw new CommandFailure(
-                    CommandFailure.FAILED, setupAfterInstall.problem() + ", or add --force to install for another machine");
+                    CommandFailure.FAILED,
+                    setupAfterInstall.problem() + ", or add --force to install for another machine");
         }
     }
 
-    private static final class Lines implements CudaInstaller.Progress, AutoCloseable {
+    private static final class InstallProgress implements CudaInstaller.Progress, AutoCloseable {
         private final Invocation invocation;
         private final ProgressLine downloading;
         private ProgressLine unpacking;
 
-        Lines(Invocation invocation) {
+        InstallProgress(Invocation invocation) {
             this.invocation = invocation;
             this.downloading = invocation.progress("downloading");
         }

@@ -75,7 +75,7 @@ public final class HostsCommand implements Runnable {
             throws IOException, InterruptedException {
         Inventory inventory = Inventory.read(file);
         boolean healthy = true;
-        for (Map.Entry<String, RemoteShell.Answer> host :
+        for (Map.Entry<String, RemoteShell.Result> host :
                 new Fleet(inventory).check(inventory.select(orEmpty(names))).entrySet()) {
             String[] lines = host.getValue().text().strip().split("\n");
             healthy &= host.getValue().succeeded() && lines.length == 1;
@@ -112,7 +112,9 @@ public final class HostsCommand implements Runnable {
 
     private int startOrStop(Path file, List<String> names, boolean start) throws IOException {
         Inventory inventory = Inventory.read(file);
-        return new Fleet(inventory).turn(inventory.select(orEmpty(names)), start, this::printLine) ? 0 : CommandFailure.FAILED;
+        return new Fleet(inventory).turn(inventory.select(orEmpty(names)), start, this::printLine)
+                ? 0
+                : CommandFailure.FAILED;
     }
 
     @Command(

@@ -26,10 +26,10 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.NodeLog;
-import org.steelworks.ops.node.wiring.EndSignals;
 import org.steelworks.ops.node.wiring.JoinedNode;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFile;
+import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -144,9 +144,11 @@ public final class NodeCommand implements Callable<Integer> {
         if (logFile != null) {
             NodeLog.redirectJsonTo(logFile);
         }
-        CompletableFuture<Integer> shutdown = EndSignals.first();
+        CompletableFuture<Integer> shutdown = ShutdownSignals.first();
         if (bundle == null) {
-            return settings.isControl() ? runControlNode(file, settings, shutdown, node -> {}) : runWorkerNode(settings, shutdown);
+            return settings.isControl()
+                    ? runControlNode(file, settings, shutdown, node -> {})
+                    : runWorkerNode(settings, shutdown);
         }
         try (RegistryService registry = registry(bundle, file, settings)) {
             registry.revoked().thenAccept(reason -> {
@@ -185,7 +187,8 @@ public final class NodeCommand implements Callable<Integer> {
             }
             return bundle;
         } catch (IOException e) {
-            String reason = e instanceof FileSystemException ? FailureMessage.of(e).text() : e.getMessage();
+            String reason =
+                    e instanceof FileSystemException ? FailureMessage.of(e).text() : e.getMessage();
             throw new CommandFailure(CommandFailure.FAILED, "cannot enrol with " + joinFile + ": " + reason, e);
         }
     }
@@ -242,7 +245,8 @@ public final class NodeCommand implements Callable<Integer> {
         return requested != null ? requested : devices > 0 ? devices : UpCommand.defaultWorkers(1);
     }
 
-    private int runControlNode(Path file, NodeFile settings, CompletableFuture<Integer> shutdown, Consumer<LocalNode> onStarted)
+    private int runControlNode(
+            Path file, NodeFile settings, CompletableFuture<Integer> shutdown, Consumer<LocalNode> onStarted)
             throws IOException, InterruptedException, ExecutionException {
         try (LocalNode node = LocalNode.start(settings.options());
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {

@@ -10,8 +10,8 @@ import java.util.concurrent.ExecutionException;
 import org.steelworks.ops.cli.client.UserToken;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
-import org.steelworks.ops.node.wiring.EndSignals;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.ShutdownSignals;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -71,7 +71,7 @@ public final class UpCommand implements Callable<Integer> {
         CommandFailure.checkRange("--threads", threads, 1, 1024);
         CommandFailure.checkRange("--port", port, 0, 65_535);
         CommandFailure.checkRange("--join-port", joinPort, 0, 65_535);
-        CompletableFuture<Integer> shutdown = EndSignals.first();
+        CompletableFuture<Integer> shutdown = ShutdownSignals.first();
         Path folder = dir.toAbsolutePath().normalize().resolve("node");
         try (LocalNode node = LocalNode.start(
                 new LocalNode.Options(folder, slots, threads, port, Map.of("steel.node.port", joinPort)))) {

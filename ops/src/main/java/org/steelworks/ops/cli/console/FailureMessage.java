@@ -65,7 +65,8 @@ public record FailureMessage(int exitCode, String text) {
         boolean pathOnly = text == null || !text.contains(": ");
         if (failure instanceof NoSuchFileException || failure instanceof NotDirectoryException) {
             return new FailureMessage(
-                    CommandFailure.NOT_FOUND, pathOnly ? text + ": there is no such file or folder; check the path" : text);
+                    CommandFailure.NOT_FOUND,
+                    pathOnly ? text + ": there is no such file or folder; check the path" : text);
         }
         if (failure instanceof FileAlreadyExistsException) {
             return new FailureMessage(

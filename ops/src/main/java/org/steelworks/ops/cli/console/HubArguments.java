@@ -73,8 +73,7 @@ public final class HubArguments {
         for (ITypeConverter<?> converter : argument.converters()) {
             if (converter instanceof Model || converter instanceof Tokenizer) {
                 Path path = argument.getValue();
-                argument.setValue(
-                        local(command, path, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
+                argument.setValue(local(command, path, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
             }
         }
     }

@@ -71,7 +71,8 @@ final class JsonLines extends JsonEncoder {
             Matcher placeholder = PLACEHOLDER.matcher(event.getMessage());
             for (int i = 0; i < arguments.length && placeholder.find(); i++) {
                 if (placeholder.group(1) != null) {
-                    contextFields.putIfAbsent(placeholder.group(1).toLowerCase(Locale.ROOT), String.valueOf(arguments[i]));
+                    contextFields.putIfAbsent(
+                            placeholder.group(1).toLowerCase(Locale.ROOT), String.valueOf(arguments[i]));
                 }
             }
         }

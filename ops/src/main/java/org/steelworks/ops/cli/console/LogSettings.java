@@ -43,7 +43,9 @@ public final class LogSettings extends ContextAwareBase implements Configurator 
         Logger root = loggerContext.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(console(loggerContext));
-        loggerContext.getLogger("org.steelworks").setLevel(Level.toLevel(System.getProperty("steel.log.level"), Level.WARN));
+        loggerContext
+                .getLogger("org.steelworks")
+                .setLevel(Level.toLevel(System.getProperty("steel.log.level"), Level.WARN));
         // The caller reports a failure to bind a port.
         loggerContext.getLogger("org.apache.pekko.io.TcpListener").setLevel(Level.OFF);
         // Connections are expected to close when their process exits.
@@ -51,7 +53,7 @@ public final class LogSettings extends ContextAwareBase implements Configurator 
         loggerContext.getLogger("org.apache.pekko.remote.artery").setLevel(Level.ERROR);
         // Node and MemberLog log membership changes more clearly.
         loggerContext.getLogger("org.apache.pekko.cluster").setLevel(Level.ERROR);
-        loggerContext.addTurboFilter(new JoinTries());
+        loggerContext.addTurboFilter(new JoinAttemptLogFilter());
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 

@@ -58,7 +58,7 @@ public final class NodeLog {
         file.setName(NAME);
         file.setFile(path.toString());
         file.setEncoder(encoder);
-        OlderLogs rollingPolicy = new OlderLogs(path, OLDER_FILES);
+        NumberedRollingPolicy rollingPolicy = new NumberedRollingPolicy(path, OLDER_FILES);
         rollingPolicy.setContext(context);
         rollingPolicy.setParent(file);
         rollingPolicy.start();

@@ -37,8 +37,8 @@ final class ByteLines {
                 end++;
             }
             if (line.size() + (end - position) > maxLineBytes) {
-                throw new IOException(
-                        "standard input, line " + number + ": is longer than " + maxLineBytes + " bytes; is it JSON lines?");
+                throw new IOException("standard input, line " + number + ": is longer than " + maxLineBytes
+                        + " bytes; is it JSON lines?");
             }
             line.write(buffer, position, end - position);
             position = end;

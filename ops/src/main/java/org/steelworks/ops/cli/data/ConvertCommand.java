@@ -101,7 +101,8 @@ public final class ConvertCommand implements Callable<Integer> {
         PrepareSpec prepareSpec = PrepareSpec.of(inputSets(SetNameCandidates.raw(format)), out, threads)
                 .withRules(rules);
         try (LocalPrepare local = Invocation.of(spec).preprocessing()) {
-            int exitCode = PrepareOutcome.print(spec, PrepareOutcome.run(spec, local, prepareSpec, "converting"), out, json);
+            int exitCode =
+                    PrepareOutcome.print(spec, PrepareOutcome.run(spec, local, prepareSpec, "converting"), out, json);
             // Steel-LLM's rules may drop every record, which is not an error here
             return compat ? 0 : exitCode;
         }

@@ -373,7 +373,8 @@ public final class DataCommand implements Runnable {
         Map<String, String> uploaded = uploads.upload(cluster.client(), paths);
         paths.forEach(path -> list.add(uploaded.getOrDefault(path.toString(), path.toString())));
         JsonNode added = change(cluster, id, "data", body);
-        printAdded("Job " + id, added.path("shards").asInt(), added.path("blocks").asLong());
+        printAdded(
+                "Job " + id, added.path("shards").asInt(), added.path("blocks").asLong());
     }
 
     private JsonNode change(ClusterOptions cluster, String id, String resource, ObjectNode body)

@@ -19,7 +19,7 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
 
     private static final List<String> PAIR = List.of("chosen", "rejected");
 
-    void text(ExampleView.Shown example) {
+    void text(ExampleView.Sample example) {
         boolean isPair = example.rows().size() > 1;
         for (int i = 0; i < example.rows().size(); i++) {
             int[] row = example.rows().get(i);
@@ -52,7 +52,7 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
         return text.toString();
     }
 
-    void json(ExampleView.Shown example) {
+    void json(ExampleView.Sample example) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         add(line, "", example.rows().get(0));
         if (example.rows().size() > 1) {

@@ -132,14 +132,16 @@ public final class PrepareCommand implements Callable<Integer> {
             if (resolved.spec().kind() != RunKind.PREPARE) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,
-                        recipe + ": its kind is " + resolved.spec().kind().key() + ", a recipe of kind prepare is needed");
+                        recipe + ": its kind is " + resolved.spec().kind().key()
+                                + ", a recipe of kind prepare is needed");
             }
             inputs = resolved.prepare().inputs().stream().map(Path::of).toList();
             operatorRecipe = resolved.prepare().operators();
             skipped.addAll(resolved.prepare().skippedOperators());
-            recipeTextFiles = recipeTextFiles.withOverrides(resolved.prepare().document(), resolved.prepare().encoding());
-            tracedDocuments =
-                    PrepareSpec.documents(resolved.prepare().trace(), resolved.prepare().traceSample());
+            recipeTextFiles = recipeTextFiles.withOverrides(
+                    resolved.prepare().document(), resolved.prepare().encoding());
+            tracedDocuments = PrepareSpec.documents(
+                    resolved.prepare().trace(), resolved.prepare().traceSample());
             String recipeOut = resolved.prepare().out();
             folder = folder == null && recipeOut != null ? Path.of(recipeOut) : folder;
         }
@@ -162,7 +164,14 @@ public final class PrepareCommand implements Callable<Integer> {
             tracedDocuments = PrepareSpec.documents(trace, traceSample == null ? 0 : traceSample);
         }
         try (LocalPrepare local = Invocation.of(spec).preprocessing()) {
-            return clean(local, inputs, operatorRecipe, skipped, folder, tracedDocuments, texts.withDefaults(recipeTextFiles));
+            return clean(
+                    local,
+                    inputs,
+                    operatorRecipe,
+                    skipped,
+                    folder,
+                    tracedDocuments,
+                    texts.withDefaults(recipeTextFiles));
         }
     }
 
@@ -192,7 +201,8 @@ public final class PrepareCommand implements Callable<Integer> {
                         folder,
                         threads)
                 .withTraceOf(tracedDocuments);
-        PrepareReport report = PrepareOutcome.run(spec, local, prepareSpec.withRules(ReadingRules.CORRECTED), "cleaning");
+        PrepareReport report =
+                PrepareOutcome.run(spec, local, prepareSpec.withRules(ReadingRules.CORRECTED), "cleaning");
         return PrepareOutcome.print(spec, report, folder, json);
     }
 }

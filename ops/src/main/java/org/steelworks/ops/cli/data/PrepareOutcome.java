@@ -38,7 +38,7 @@ final class PrepareOutcome {
         for (InputSet set : spec.sets()) {
             requireInputs(set.paths());
         }
-        String refusal = EarlierInput.refusal(spec);
+        String refusal = OverwriteCheck.refusal(spec);
         if (refusal != null) {
             throw new CommandFailure(CommandFailure.USAGE, refusal);
         }

@@ -71,15 +71,15 @@ final class TokenLines implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof WrongLine invalid) {
+            if (e.getCause() instanceof InvalidLineException invalid) {
                 throw new IOException(invalid.getMessage(), invalid);
             }
             throw new IllegalStateException(e.getCause());
         }
     }
 
-    private static final class WrongLine extends RuntimeException {
-        WrongLine(long line, String reason) {
+    private static final class InvalidLineException extends RuntimeException {
+        InvalidLineException(long line, String reason) {
             super("standard input, line " + line + ": " + reason);
         }
     }
@@ -104,12 +104,13 @@ final class TokenLines implements AutoCloseable {
             boolean hasBom = line.number() == 1 && decoded.startsWith("\uFEFF");
             text = hasBom ? decoded.substring(1) : decoded;
         } catch (CharacterCodingException e) {
-            throw new WrongLine(line.number(), "is not UTF-8; convert the text to UTF-8");
+            throw new InvalidLineException(line.number(), "is not UTF-8; convert the text to UTF-8");
         }
         try {
             return CanonicalJson.read(text, "standard input, line " + line.number());
         } catch (IllegalArgumentException e) {
-            throw new WrongLine(line.number(), "is not JSON (" + cause(e) + "); give one JSON object per line");
+            throw new InvalidLineException(
+                    line.number(), "is not JSON (" + cause(e) + "); give one JSON object per line");
         }
     }
 
@@ -120,13 +121,13 @@ final class TokenLines implements AutoCloseable {
 
     private void appendIds(StringBuilder output, Line line, JsonNode text) {
         if (!text.isTextual()) {
-            throw new WrongLine(line.number(), "has no string field \"text\"; did you mean --decode?");
+            throw new InvalidLineException(line.number(), "has no string field \"text\"; did you mean --decode?");
         }
         int[] ids;
         try {
             ids = tokenizer.encode(text.textValue());
         } catch (IllegalArgumentException e) {
-            throw new WrongLine(line.number(), e.getMessage());
+            throw new InvalidLineException(line.number(), e.getMessage());
         }
         output.append("{\"ids\":[");
         for (int i = 0; i < ids.length; i++) {
@@ -137,7 +138,7 @@ final class TokenLines implements AutoCloseable {
 
     private void appendText(StringBuilder output, Line line, JsonNode list) {
         if (!list.isArray()) {
-            throw new WrongLine(line.number(), "has no list field \"ids\"");
+            throw new InvalidLineException(line.number(), "has no list field \"ids\"");
         }
         int[] ids = new int[list.size()];
         for (int i = 0; i < ids.length; i++) {
@@ -146,7 +147,7 @@ final class TokenLines implements AutoCloseable {
                     || !id.isIntegralNumber()
                     || id.intValue() < 0
                     || id.intValue() > tokenizer.largestId()) {
-                throw new WrongLine(
+                throw new InvalidLineException(
                         line.number(),
                         "id " + i + " is " + id + ", the ids of " + tokenizer + " go from 0 to "
                                 + tokenizer.largestId());

@@ -231,7 +231,12 @@ public final class TokenizerCommand implements Runnable {
                         folders.get(i)));
             }
             out.printf(
-                    Locale.ROOT, "%-12s %,10d %,14d %s%n", rate.writing(), rate.documents(), rate.characters(), rateText);
+                    Locale.ROOT,
+                    "%-12s %,10d %,14d %s%n",
+                    rate.writing(),
+                    rate.documents(),
+                    rate.characters(),
+                    rateText);
         }
     }
 }

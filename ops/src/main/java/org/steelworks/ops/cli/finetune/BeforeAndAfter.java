@@ -79,7 +79,10 @@ record BeforeAndAfter(
         }
         if (before.scored()) {
             String totalSuffix = " of " + before.answers().size();
-            lines.add(row("  exact matches", before.exactMatches(questions) + totalSuffix, after.exactMatches(questions) + totalSuffix));
+            lines.add(row(
+                    "  exact matches",
+                    before.exactMatches(questions) + totalSuffix,
+                    after.exactMatches(questions) + totalSuffix));
         }
         return lines;
     }
@@ -91,7 +94,8 @@ record BeforeAndAfter(
             summary.put(score + "_before", scoreBefore).put(score + "_after", scoreAfter);
         }
         if (before.scored()) {
-            summary.put("exact_before", before.exactMatches(questions)).put("exact_after", after.exactMatches(questions));
+            summary.put("exact_before", before.exactMatches(questions))
+                    .put("exact_after", after.exactMatches(questions));
         }
         ArrayNode answers = summary.put("worse", isWorse()).putArray("answers");
         for (int i = 0; i < before.answers().size(); i++) {

@@ -114,7 +114,8 @@ final class ClusterHardware {
 
     private static GpuBudget weaker(GpuBudget first, GpuBudget second) {
         GpuBudget fuller = first.freeBytes() <= second.freeBytes() ? first : second;
-        return new GpuBudget(Math.min(first.capability(), second.capability()), fuller.totalBytes(), fuller.freeBytes());
+        return new GpuBudget(
+                Math.min(first.capability(), second.capability()), fuller.totalBytes(), fuller.freeBytes());
     }
 
     private static List<Node> nodes(JsonNode status) {

@@ -71,7 +71,8 @@ record DocumentSplit(Path folder, long leftOut) {
                     Files.size(documentsFile),
                     MIN_BYTES));
         }
-        HeldOutText.split(List.of(documentsFile), folder.resolve(ExampleSplit.TRAIN), folder.resolve(ExampleSplit.HELD_OUT));
+        HeldOutText.split(
+                List.of(documentsFile), folder.resolve(ExampleSplit.TRAIN), folder.resolve(ExampleSplit.HELD_OUT));
         Files.delete(documentsFile);
         return new DocumentSplit(folder, withoutText + duplicates.get());
     }

@@ -103,7 +103,7 @@ record FinetuneRule(Model model, Data data, Method method) {
     /** @param reasons explanations for the user, one line each */
     record Choice(Shape shape, long steps, double rate, long warmup, int validationBatches, List<String> reasons) {}
 
-    private record Reasoned(boolean lora, String reason) {}
+    private record MethodChoice(boolean lora, String reason) {}
 
     /**
      * @param budget seconds for the whole command
@@ -114,7 +114,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         // training gets at least half of the budget, even if start-up then makes the command exceed it
         double seconds = Math.max(budget / 2, budget * (1 - 2 * EVAL_TIME_FRACTION) - overhead);
         int batch = batch(maxEpochs() * (double) data.examples());
-        Reasoned methodChoice = method(machine);
+        MethodChoice methodChoice = method(machine);
         Shape shape = fitShape(machine, methodChoice.lora(), Math.min(batch, batch(MIN_STEPS * 4)));
         double totalExamples = Math.min(
                 maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
@@ -122,7 +122,7 @@ record FinetuneRule(Model model, Data data, Method method) {
                 && methodChoice.lora()
                 && totalExamples * meanLength() > LORA_TOKENS
                 && fits(machine, smallest(false))) {
-            methodChoice = new Reasoned(false, "there is more data and time than an adapter can use");
+            methodChoice = new MethodChoice(false, "there is more data and time than an adapter can use");
         }
         shape = fitShape(machine, methodChoice.lora(), batch(totalExamples));
         double step = machine.stepSeconds(shape);
@@ -138,7 +138,8 @@ record FinetuneRule(Model model, Data data, Method method) {
         double validationShare = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
         double validation = validationShare * step * shape.microBatch() / shape.rows();
         int batches = (int) Math.max(2, Math.min(200, EVAL_TIME_FRACTION * budget / validation));
-        return new Choice(shape, steps, rate, steps / 20, batches, reasons(methodChoice, shape, steps, steps == maxSteps, step));
+        return new Choice(
+                shape, steps, rate, steps / 20, batches, reasons(methodChoice, shape, steps, steps == maxSteps, step));
     }
 
     /**
@@ -150,23 +151,23 @@ record FinetuneRule(Model model, Data data, Method method) {
         return confidence >= CONFIDENT ? 2 : 1;
     }
 
-    private Reasoned method(Machine machine) {
+    private MethodChoice method(Machine machine) {
         if (method != Method.AUTO) {
-            return new Reasoned(method == Method.LORA, "you asked for it");
+            return new MethodChoice(method == Method.LORA, "you asked for it");
         }
         if (!model.dense()) {
-            return new Reasoned(false, "LoRA does not support this model's mixture layers");
+            return new MethodChoice(false, "LoRA does not support this model's mixture layers");
         }
         if (model.isToy()) {
-            return new Reasoned(false, "the model is too small to gain from LoRA");
+            return new MethodChoice(false, "the model is too small to gain from LoRA");
         }
         if (!fits(machine, smallest(false))) {
-            return new Reasoned(true, "full training does not fit into memory");
+            return new MethodChoice(true, "full training does not fit into memory");
         }
         if (!model.knowsMarkers() && data.kind() != RunKind.PRETRAIN) {
-            return new Reasoned(false, "the model's embeddings must learn the turn markers of the chat format");
+            return new MethodChoice(false, "the model's embeddings must learn the turn markers of the chat format");
         }
-        return new Reasoned(true, "it is faster than full training and learns as much from this amount of data");
+        return new MethodChoice(true, "it is faster than full training and learns as much from this amount of data");
     }
 
     /** The sequence length that keeps all examples but outliers, which would make every step slow. */
@@ -255,9 +256,11 @@ record FinetuneRule(Model model, Data data, Method method) {
 
     /** Returns candidate shapes, from the largest micro-batch that keeps all GPUs busy down to one row. */
     private static Stream<Shape> gpuShapes(Shape singleRow, int gpus) {
-        int maxMicroBatch = Math.min(singleRow.rows() / Integer.highestOneBit(gpus), GPU_MICRO_BATCH_TOKENS / singleRow.length());
+        int maxMicroBatch =
+                Math.min(singleRow.rows() / Integer.highestOneBit(gpus), GPU_MICRO_BATCH_TOKENS / singleRow.length());
         return Stream.iterate(Integer.highestOneBit(Math.max(1, maxMicroBatch)), rows -> rows > 0, rows -> rows / 2)
-                .map(rows -> new Shape(singleRow.lora(), singleRow.length(), singleRow.rows(), rows, singleRow.packed(), false));
+                .map(rows -> new Shape(
+                        singleRow.lora(), singleRow.length(), singleRow.rows(), rows, singleRow.packed(), false));
     }
 
     /** Refuses a model that does not fit however short the examples are. Call it on a rule with minimal data. */
@@ -305,10 +308,11 @@ record FinetuneRule(Model model, Data data, Method method) {
         return new BigDecimal(rate).round(new MathContext(2)).doubleValue();
     }
 
-    private List<String> reasons(Reasoned methodChoice, Shape shape, long steps, boolean endsEarly, double step) {
+    private List<String> reasons(MethodChoice methodChoice, Shape shape, long steps, boolean endsEarly, double step) {
         double epochs = steps * examples(shape) / data.examples();
         List<String> lines = new ArrayList<>();
-        lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + RANK : "full training") + ", because " + methodChoice.reason());
+        lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + RANK : "full training") + ", because "
+                + methodChoice.reason());
         lines.add(format(
                 "Batch:  %.0f per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
                 examples(shape),

@@ -40,7 +40,9 @@ record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine
     }
 
     Hardware withoutGpus() {
-        return local ? ofThisMachine(List.of()) : new Hardware(false, List.of(), workers, perMachine, memoryBytes, cpuBf16);
+        return local
+                ? ofThisMachine(List.of())
+                : new Hardware(false, List.of(), workers, perMachine, memoryBytes, cpuBf16);
     }
 
     /** Returns the host memory that the busiest machine needs for a run with {@code count} workers. */

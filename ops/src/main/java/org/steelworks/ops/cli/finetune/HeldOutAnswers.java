@@ -22,9 +22,9 @@ import org.steelworks.eval.inference.SharedGenerator;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.template.value.RefusedConversation;
@@ -91,7 +91,8 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     HeldOutAnswers after(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
         try (LanguageModel model = load(path, run, DeviceChoice.forInference(run))) {
-            List<Integer> questionIndexes = answers.stream().map(Answer::question).toList();
+            List<Integer> questionIndexes =
+                    answers.stream().map(Answer::question).toList();
             return new HeldOutAnswers(
                     scored,
                     maxTokens,
@@ -165,18 +166,19 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                     && (answers.isEmpty()
                             || (System.nanoTime() - startNs) / 1e9 * growth(answers, expected) < seconds)) {
                 int end = Math.min(questionIndexes.size(), answers.size() + (answers.isEmpty() ? SHOWN : BATCH));
-                List<Collected> batch = new ArrayList<>();
+                List<TokenCollector> batch = new ArrayList<>();
                 for (int question : questionIndexes.subList(answers.size(), end)) {
                     boolean startsInReasoning = kind != RunKind.PRETRAIN
                             && model.chat()
                                     .opensReasoning(new ChatRequest(
                                             questions.get(question).prompt()));
-                    Collected collector = new Collected(
-                            startsInReasoning, new AnswerBudget(model.tokenizer(), startsInReasoning, reasoningTokens, maxTokens));
+                    TokenCollector collector = new TokenCollector(
+                            startsInReasoning,
+                            new AnswerBudget(model.tokenizer(), startsInReasoning, reasoningTokens, maxTokens));
                     batch.add(collector);
                     generator.begin(prompt(model, kind, questions.get(question)), request, collector, () -> false);
                 }
-                for (Collected collector : batch) {
+                for (TokenCollector collector : batch) {
                     int[] ids = collector.await();
                     answers.add(new Answer(
                             questionIndexes.get(answers.size()),
@@ -214,7 +216,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                         / answers.stream().mapToInt(Answer::tokens).average().orElseThrow());
     }
 
-    private static final class Collected implements WritingListener {
+    private static final class TokenCollector implements GenerationListener {
         private final IntStream.Builder ids = IntStream.builder();
         private final CountDownLatch ended = new CountDownLatch(1);
         private final boolean startsInside;
@@ -222,7 +224,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         private double logProb;
         private RuntimeException failure;
 
-        Collected(boolean startsInside, AnswerBudget budget) {
+        TokenCollector(boolean startsInside, AnswerBudget budget) {
             this.startsInside = startsInside;
             this.budget = budget;
         }
@@ -235,7 +237,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         }
 
         @Override
-        public void onEnd(Completion.End finishReason) {
+        public void onEnd(Completion.FinishReason finishReason) {
             ended.countDown();
         }
 

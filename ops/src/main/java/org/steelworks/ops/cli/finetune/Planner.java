@@ -257,7 +257,8 @@ final class Planner implements FinetuneRule.Machine {
         new TreeMap<>(layout.fields()).forEach((role, column) -> draft = draft.withText(role.recipeKey(), column));
         addObjective();
         writeSample();
-        probeOverrides = List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
+        probeOverrides =
+                List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
         Recipe recipe = sampleRecipe();
         HubRecipes.downloadTokenizer(command, recipe);
         draft = draft.with("data.template", recipe.training().examples().template());

@@ -299,7 +299,7 @@ public final class BenchCommand implements Runnable {
     }
 
     /** The options for a Qwen2-architecture model, which every baseline supports. */
-    static final class Known {
+    static final class Qwen2Options {
         private static final int HEAD_SIZE = 64;
         private static final int POSITIONS = 1024;
 
@@ -336,7 +336,7 @@ public final class BenchCommand implements Runnable {
             mixinStandardHelpOptions = true)
     int eval(
             @Mixin BenchPairs pairing,
-            @Mixin Known model,
+            @Mixin Qwen2Options model,
             @Option(
                             names = "--questions",
                             paramLabel = "N",
@@ -362,7 +362,7 @@ public final class BenchCommand implements Runnable {
                         + " caching: the time to score each of a question's second to fourth choices over HTTP, divided"
                         + " by the time for the first."
             })
-    int serve(@Mixin BenchPairs pairing, @Mixin Known model, @Mixin NewTokens newTokens) throws IOException {
+    int serve(@Mixin BenchPairs pairing, @Mixin Qwen2Options model, @Mixin NewTokens newTokens) throws IOException {
         TorchBaseline programs = pairing.modelBaseline();
         return pairing.measure(
                 programs,
@@ -388,7 +388,7 @@ public final class BenchCommand implements Runnable {
             })
     int sft(
             @Mixin BenchPairs pairing,
-            @Mixin Known model,
+            @Mixin Qwen2Options model,
             @Option(
                             names = "--model",
                             converter = HubArguments.Model.class,
@@ -452,7 +452,7 @@ public final class BenchCommand implements Runnable {
             mixinStandardHelpOptions = true)
     int rollout(
             @Mixin BenchPairs pairing,
-            @Mixin Known model,
+            @Mixin Qwen2Options model,
             @Option(
                             names = "--completions",
                             paramLabel = "N",

@@ -24,12 +24,12 @@ import org.steelworks.ops.cli.console.TimeSpan;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.drill.Campaign;
 import org.steelworks.ops.lab.drill.CampaignReport;
+import org.steelworks.ops.lab.drill.CpuCategory;
+import org.steelworks.ops.lab.drill.CpuProfile;
 import org.steelworks.ops.lab.drill.DrillRun;
 import org.steelworks.ops.lab.drill.Fault;
+import org.steelworks.ops.lab.drill.FaultOutcome;
 import org.steelworks.ops.lab.drill.FaultPlan;
-import org.steelworks.ops.lab.drill.Observed;
-import org.steelworks.ops.lab.drill.ProcessorProfile;
-import org.steelworks.ops.lab.drill.ProcessorUse;
 import org.steelworks.ops.lab.drill.StepClock;
 import org.steelworks.ops.lab.drill.TimeBudget;
 import picocli.CommandLine.Command;
@@ -117,7 +117,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         List<Fault> plan = FaultPlan.of(seed, between.seconds(), time.seconds(), machines);
         Files.createDirectories(dir);
-        Disturbed run = runInLab(plan, err);
+        FaultedRun run = runInLab(plan, err);
         err.println("Training the same " + run.steps() + " steps without faults");
         err.flush();
         CampaignReport report = report(run);
@@ -129,10 +129,10 @@ final class DrillCampaignCommand implements Callable<Integer> {
         return report.exact() ? 0 : CommandFailure.FAILED;
     }
 
-    private record Disturbed(Path dir, Path recipe, long steps, Outcome outcome) {}
+    private record FaultedRun(Path dir, Path recipe, long steps, Outcome outcome) {}
 
     /** Runs the campaign, then shuts the lab down to free the CPUs for the reference run. */
-    private Disturbed runInLab(List<Fault> plan, PrintWriter err) throws IOException, InterruptedException {
+    private FaultedRun runInLab(List<Fault> plan, PrintWriter err) throws IOException, InterruptedException {
         try (LabCluster lab = new LabCluster(dir.resolve("lab"), LabCommand.launcher(), 1)) {
             for (int i = 0; i < machines; i++) {
                 lab.add();
@@ -163,18 +163,18 @@ final class DrillCampaignCommand implements Callable<Integer> {
             Outcome outcome = injectFaults(lab, campaign, plan, steps, warmUpEnd);
             stop(client, job);
             steps.poll(campaign.now());
-            return new Disturbed(run, recipe, steps.last(), outcome);
+            return new FaultedRun(run, recipe, steps.last(), outcome);
         }
     }
 
-    private record Outcome(List<Observed> faults, TimeBudget time, Map<ProcessorUse, Double> processor) {}
+    private record Outcome(List<FaultOutcome> faults, TimeBudget time, Map<CpuCategory, Double> processor) {}
 
     /** @param warmUpEnd the campaign time at which the warm-up ended, in seconds */
     private Outcome injectFaults(LabCluster lab, Campaign campaign, List<Fault> plan, StepClock steps, double warmUpEnd)
             throws IOException, InterruptedException {
-        try (ProcessorProfile profile = new ProcessorProfile(lab::processes)) {
+        try (CpuProfile profile = new CpuProfile(lab::processes)) {
             double from = campaign.now();
-            List<Observed> faults = campaign.run(plan, RECOVERY_TIMEOUT_S);
+            List<FaultOutcome> faults = campaign.run(plan, RECOVERY_TIMEOUT_S);
             campaign.watch(from + time.seconds());
             return new Outcome(
                     faults, TimeBudget.of(steps.steps(), warmUpEnd, from, campaign.now(), faults), profile.seconds());
@@ -243,13 +243,14 @@ final class DrillCampaignCommand implements Callable<Integer> {
     }
 
     /** Trains a fault-free single-worker run of the same length, and builds the report that compares the two. */
-    private CampaignReport report(Disturbed faultedRun) throws IOException {
+    private CampaignReport report(FaultedRun faultedRun) throws IOException {
         Path run = faultedRun.dir();
         long lastStep = faultedRun.steps();
         Outcome outcome = faultedRun.outcome();
         Path referenceDir = dir.resolve("calm");
         List<String> command = new ArrayList<>(LabCommand.launcher());
-        command.addAll(List.of("train", faultedRun.recipe().toString(), "--dir", referenceDir.toString(), "--workers", "1"));
+        command.addAll(
+                List.of("train", faultedRun.recipe().toString(), "--dir", referenceDir.toString(), "--workers", "1"));
         command.addAll(List.of("--set", "train.steps=" + lastStep));
         ChildProcess train = ChildProcess.start(new ProcessBuilder(command)
                 .redirectErrorStream(true)

@@ -12,13 +12,13 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.cli.console.Confirmed;
+import org.steelworks.ops.cli.console.ConfirmationOption;
 import org.steelworks.ops.cli.console.TimeSpan;
 import org.steelworks.ops.cli.train.CheckpointCommand;
 import org.steelworks.ops.lab.LabControl;
 import org.steelworks.ops.lab.LinkRate;
-import org.steelworks.ops.lab.drill.Damage;
 import org.steelworks.ops.lab.drill.FaultKind;
+import org.steelworks.ops.lab.drill.InjectedFault;
 import org.steelworks.ops.node.process.Signals;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -49,7 +49,7 @@ public final class DrillCommand implements Runnable {
     private static final String TARGET_HELP = "A worker such as node-1/w0, or a node. It must run on this machine.";
 
     /** The option for a fault's duration. */
-    static final class Lasting {
+    static final class DurationOption {
         @Option(
                 names = "--for",
                 paramLabel = "TIME",
@@ -71,8 +71,8 @@ public final class DrillCommand implements Runnable {
                 description = "Folder of the lab (default: ${DEFAULT-VALUE}).")
         private Path lab;
 
-        private Damage inject(String request, int number) throws IOException {
-            return Damage.of(
+        private InjectedFault inject(String request, int number) throws IOException {
+            return InjectedFault.of(
                     () -> LabControl.send(lab, request),
                     () -> LabControl.send(lab, "heal " + number),
                     "type steel lab heal " + number);
@@ -97,7 +97,7 @@ public final class DrillCommand implements Runnable {
     @Command(name = "kill", description = "Kill a worker, or a node with its workers.", mixinStandardHelpOptions = true)
     int kill(
             @Mixin ClusterOptions cluster,
-            @Mixin Confirmed confirmed,
+            @Mixin ConfirmationOption confirmed,
             @Parameters(paramLabel = "NAME", description = TARGET_HELP) String name)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
@@ -120,8 +120,8 @@ public final class DrillCommand implements Runnable {
             mixinStandardHelpOptions = true)
     int hang(
             @Mixin ClusterOptions cluster,
-            @Mixin Confirmed confirmed,
-            @Mixin Lasting lasting,
+            @Mixin ConfirmationOption confirmed,
+            @Mixin DurationOption lasting,
             @Parameters(paramLabel = "NAME", description = TARGET_HELP) String name)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
@@ -129,7 +129,7 @@ public final class DrillCommand implements Runnable {
         List<ProcessHandle> processes = target.processes();
         confirmed.require(name, "This pauses " + name + " for " + lasting.time);
         DrillWatch watch = watch(client, target, FaultKind.HANG_WORKER);
-        Damage stopped = Damage.of(
+        InjectedFault stopped = InjectedFault.of(
                 () -> Signals.send("STOP", processes),
                 () -> Signals.send("CONT", processes),
                 "kill -CONT the processes " + processes);
@@ -137,7 +137,11 @@ public final class DrillCommand implements Runnable {
     }
 
     @Command(name = "cut", description = "Disconnect a lab machine from the network.", mixinStandardHelpOptions = true)
-    int cut(@Mixin ClusterOptions cluster, @Mixin Confirmed confirmed, @Mixin Lasting lasting, @Mixin Link link)
+    int cut(
+            @Mixin ClusterOptions cluster,
+            @Mixin ConfirmationOption confirmed,
+            @Mixin DurationOption lasting,
+            @Mixin Link link)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
         DrillTarget target = DrillTarget.find(client.status(), link.machine);
@@ -153,8 +157,8 @@ public final class DrillCommand implements Runnable {
             mixinStandardHelpOptions = true)
     int slow(
             @Mixin ClusterOptions cluster,
-            @Mixin Confirmed confirmed,
-            @Mixin Lasting lasting,
+            @Mixin ConfirmationOption confirmed,
+            @Mixin DurationOption lasting,
             @Mixin Link link,
             @Mixin RateOption limit)
             throws IOException, InterruptedException {
@@ -180,7 +184,7 @@ public final class DrillCommand implements Runnable {
             description = "Make a run's checkpoint writes fail for a while, as on a full disk.",
             mixinStandardHelpOptions = true)
     int fill(
-            @Mixin Confirmed confirmed,
+            @Mixin ConfirmationOption confirmed,
             @Parameters(paramLabel = "RUN", description = "Run folder.") Path run,
             @Option(
                             names = "--for",
@@ -197,7 +201,7 @@ public final class DrillCommand implements Runnable {
         confirmed.require(run.toString(), "No checkpoint of " + run + " can be written for " + time);
         Path aside = run.resolve(CheckpointLocation.FOLDER + ".drill");
         long before = lines(run);
-        try (Damage full = Damage.of(
+        try (InjectedFault full = InjectedFault.of(
                 () -> Files.move(folder, aside),
                 () -> restore(folder, aside),
                 "move " + aside + " back to " + folder)) {
@@ -207,7 +211,8 @@ public final class DrillCommand implements Runnable {
         long newSteps = lines(run) - before;
         printLine("promised: training continues, the job reports what it is waiting for, and the last good"
                 + " checkpoint is kept");
-        printLine("observed: " + newSteps + " steps meanwhile; steel checkpoint verify " + run + " checks the checkpoints");
+        printLine("observed: " + newSteps + " steps meanwhile; steel checkpoint verify " + run
+                + " checks the checkpoints");
         return newSteps > 0 ? 0 : CommandFailure.FAILED;
     }
 
@@ -231,7 +236,7 @@ public final class DrillCommand implements Runnable {
             description = "Flip one bit of a checkpoint, check that the damage is detected, and restore the bit.",
             mixinStandardHelpOptions = true)
     int corrupt(
-            @Mixin Confirmed confirmed,
+            @Mixin ConfirmationOption confirmed,
             @Parameters(paramLabel = "CHECKPOINT", description = "Checkpoint folder.") Path checkpoint)
             throws IOException {
         List<Path> files;
@@ -247,8 +252,10 @@ public final class DrillCommand implements Runnable {
         Path file = files.get(files.size() / 2);
         long offset = Files.size(file) / 2;
         int verifyExitCode;
-        try (Damage flipped = Damage.of(
-                () -> flip(file, offset), () -> flip(file, offset), "flip bit 0 of byte " + offset + " of " + file + " back")) {
+        try (InjectedFault flipped = InjectedFault.of(
+                () -> flip(file, offset),
+                () -> flip(file, offset),
+                "flip bit 0 of byte " + offset + " of " + file + " back")) {
             verifyExitCode = new CommandLine(new CheckpointCommand())
                     .setOut(spec.commandLine().getErr())
                     .setErr(spec.commandLine().getErr())

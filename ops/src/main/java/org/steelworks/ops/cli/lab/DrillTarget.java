@@ -25,8 +25,8 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
         }
         boolean control = false;
         for (JsonNode node : filterBy(status.path("nodes"), "name", name)) {
-            for (JsonNode member :
-                    filterBy(status.path("members"), "address", node.path("address").asText())) {
+            for (JsonNode member : filterBy(
+                    status.path("members"), "address", node.path("address").asText())) {
                 for (JsonNode role : member.path("roles")) {
                     control |= role.asText().equals("control");
                 }
@@ -68,8 +68,8 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
         for (JsonNode worker : workers) {
             // check the process's identity, because identical machines assign the same process ids
             ProcessHandle.of(worker.path("pid").asLong(-1))
-                    .filter(process ->
-                            WorkerProcesses.isWorkerWithId(process, worker.path("id").asText()))
+                    .filter(process -> WorkerProcesses.isWorkerWithId(
+                            process, worker.path("id").asText()))
                     .ifPresent(found::add);
         }
         if (found.isEmpty()) {

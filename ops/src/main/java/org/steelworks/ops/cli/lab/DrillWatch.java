@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.TimeSpan;
-import org.steelworks.ops.lab.drill.Damage;
 import org.steelworks.ops.lab.drill.FaultKind;
+import org.steelworks.ops.lab.drill.InjectedFault;
 
 /**
  * Polls the API to measure how jobs recover from a fault. Create it just before the fault, and use it once from one
@@ -47,7 +47,7 @@ final class DrillWatch {
     /**
      * Watches a fault that is undone after the given time, regardless of the cluster's state. Returns the exit code.
      */
-    int follow(Damage damage, TimeSpan time) throws IOException, InterruptedException {
+    int follow(InjectedFault damage, TimeSpan time) throws IOException, InterruptedException {
         // undo the fault on another thread, because polling a paused node blocks
         CompletableFuture<IOException> repair = CompletableFuture.supplyAsync(
                 () -> {
@@ -103,7 +103,8 @@ final class DrillWatch {
         }
         // a step is reported once the next one is decided, so the first new one may predate the fault
         boolean progressed = step > stepBefore.get(job) + 1;
-        if (status.path("step_generation").asLong(status.path("generation").asLong()) <= waiting.get(job) && !progressed) {
+        if (status.path("step_generation").asLong(status.path("generation").asLong()) <= waiting.get(job)
+                && !progressed) {
             return false;
         }
         withinDeadline &= elapsedMs <= 1000 * kind.promisedSeconds();

@@ -15,7 +15,7 @@ import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LabControl;
 import org.steelworks.ops.lab.Relay;
-import org.steelworks.ops.node.wiring.EndSignals;
+import org.steelworks.ops.node.wiring.ShutdownSignals;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -85,7 +85,7 @@ public final class LabCommand implements Runnable {
             throw new CommandFailure(
                     CommandFailure.FAILED, dir + " already exists: delete it, or name another folder with --dir");
         }
-        CompletableFuture<Integer> shutdown = EndSignals.first();
+        CompletableFuture<Integer> shutdown = ShutdownSignals.first();
         PrintWriter out = spec.commandLine().getOut();
         try (LabCluster cluster = new LabCluster(dir, launcher(), workers);
                 LabControl control = LabControl.serve(dir, cluster)) {
@@ -187,7 +187,7 @@ public final class LabCommand implements Runnable {
     @Command(name = "relay", hidden = true)
     int relay(@Parameters Path socket) throws IOException, InterruptedException, ExecutionException {
         try (Relay relay = LabCluster.relay(socket)) {
-            return EndSignals.first().get();
+            return ShutdownSignals.first().get();
         }
     }
 

@@ -164,7 +164,7 @@ public final class ChatCommand implements Callable<Integer> {
         interrupted.set(false);
         String note = "";
         try {
-            TextGenerator.Written result = generator.answer(
+            TextGenerator.Result result = generator.answer(
                     conversation.messages(),
                     settings,
                     piece -> {
@@ -179,17 +179,19 @@ public final class ChatCommand implements Callable<Integer> {
         }
         out.println();
         out.flush();
-        conversation.assistant(reply.toString(), loaded.chat().opensReasoning(new ChatRequest(conversation.messages())));
+        conversation.assistant(
+                reply.toString(), loaded.chat().opensReasoning(new ChatRequest(conversation.messages())));
         if (!note.isEmpty()) {
             err().println(note);
         }
     }
 
-    private String note(Completion.End end, int contextLength) {
+    private String note(Completion.FinishReason end, int contextLength) {
         return switch (end) {
             case LENGTH -> "(cut off after " + maxNewTokens + " tokens: --max-new-tokens allows more)";
             case MAX_POSITIONS ->
-                "(cut off: the model's context of " + contextLength + " tokens is full; /reset starts a new conversation)";
+                "(cut off: the model's context of " + contextLength
+                        + " tokens is full; /reset starts a new conversation)";
             case STOP_TOKEN, LISTENER -> "";
         };
     }

@@ -18,7 +18,7 @@ import org.steelworks.text.chat.Reasoning;
 final class Conversation {
     /** Counts the tokens of messages after the chat template is applied. */
     @FunctionalInterface
-    interface Length {
+    interface TokenCounter {
         int of(List<ChatMessage> messages) throws IOException;
     }
 
@@ -80,7 +80,7 @@ final class Conversation {
      *
      * @return the number of messages dropped
      */
-    int fit(Length length, int maxTokens) throws IOException {
+    int fit(TokenCounter length, int maxTokens) throws IOException {
         int dropped = 0;
         while (turns.size() > 1 && length.of(messages()) > maxTokens) {
             do {

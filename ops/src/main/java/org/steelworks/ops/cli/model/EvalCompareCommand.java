@@ -66,7 +66,8 @@ final class EvalCompareCommand implements Callable<Integer> {
         if (firstFiles.equals(secondFiles)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "both are " + firstFiles.results() + "; name two evaluations, such as two results_TIME.json of a folder");
+                    "both are " + firstFiles.results()
+                            + "; name two evaluations, such as two results_TIME.json of a folder");
         }
         Comparison comparison = Comparison.of(firstFiles, secondFiles);
         if (html != null) {

@@ -198,13 +198,15 @@ public final class ExportCommand implements Callable<Integer> {
             model.notes().forEach(err::println);
             Path tokenizerDir = tokenizer(model);
             String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
-            return GgufFiles.export(title, licence(model), model, tokenizerDir, usage(model, tokenizerDir), type, target);
+            return GgufFiles.export(
+                    title, licence(model), model, tokenizerDir, usage(model, tokenizerDir), type, target);
         }
     }
 
     /** A fine-tuned model keeps its prompt, and a Hugging Face folder its generation settings. */
     private static ModelUsage usage(ModelFolder model, Path tokenizerDir) throws IOException {
-        Optional<TrainedPrompt> trained = tokenizerDir == null ? Optional.empty() : TrainedPrompt.of(model, tokenizerDir);
+        Optional<TrainedPrompt> trained =
+                tokenizerDir == null ? Optional.empty() : TrainedPrompt.of(model, tokenizerDir);
         if (trained.isPresent()) {
             return trained.get().usage(tokenizerDir);
         }

@@ -155,7 +155,7 @@ public final class GenerateCommand implements Callable<Integer> {
                     out.print(piece);
                     out.flush();
                 };
-        TextGenerator.Written result = chat
+        TextGenerator.Result result = chat
                 ? generator.answer(conversation(text), settings, pieces, () -> false)
                 : generator.complete(text, settings, pieces, () -> false);
         if (json) {
@@ -164,7 +164,7 @@ public final class GenerateCommand implements Callable<Integer> {
             out.println();
             out.flush();
         }
-        if (result.end() == Completion.End.MAX_POSITIONS) {
+        if (result.end() == Completion.FinishReason.MAX_POSITIONS) {
             spec.commandLine()
                     .getErr()
                     .println("the model's context length is reached (" + architecture.maxPositionsKey() + ")");
@@ -176,7 +176,7 @@ public final class GenerateCommand implements Callable<Integer> {
         return system == null ? List.of(user) : List.of(new ChatMessage("system", system), user);
     }
 
-    private void print(TextGenerator.Written result, boolean hasText) {
+    private void print(TextGenerator.Result result, boolean hasText) {
         ObjectNode node = JsonNodeFactory.instance.objectNode();
         ArrayNode promptIds = node.putArray("prompt_ids");
         result.promptIds().forEach(promptIds::add);

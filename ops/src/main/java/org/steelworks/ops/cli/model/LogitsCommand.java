@@ -105,7 +105,8 @@ public final class LogitsCommand implements Callable<Integer> {
         }
         List<HostTensor> results = new ArrayList<>();
         try (ModelFolder folder = ModelFolder.open(model);
-                DeviceThread thread = DeviceThread.start(modelDevice.placement(), new DeviceSettings(modelDevice.threads(), 1))) {
+                DeviceThread thread =
+                        DeviceThread.start(modelDevice.placement(), new DeviceSettings(modelDevice.threads(), 1))) {
             check(folder.spec(), ids);
             FlatVectors weights = folder.weights();
             thread.call("logits", () -> {

@@ -111,7 +111,8 @@ final class ObjectiveOptions {
     private static UpdateRows rows(RunKind kind, Path in) throws IOException {
         Map<String, HostTensor> tensors = new HashMap<>();
         for (String name : TENSORS) {
-            HostTensor tensor = name.equals(UpdateRows.IDS) ? TensorFile.read(in, name) : TensorFile.readNumeric(in, name);
+            HostTensor tensor =
+                    name.equals(UpdateRows.IDS) ? TensorFile.read(in, name) : TensorFile.readNumeric(in, name);
             if (tensor != null) {
                 tensors.put(name, tensor);
             }

@@ -129,7 +129,8 @@ final class PromptIds {
     }
 
     private IOException invalidInput(String location, String problem) {
-        return new IOException(location + ": " + problem + "; give token ids as JSON, such as [1, 2, 3], one prompt per line"
-                + (location.equals(file.toString()) ? "" : " of " + file.getFileName()));
+        return new IOException(
+                location + ": " + problem + "; give token ids as JSON, such as [1, 2, 3], one prompt per line"
+                        + (location.equals(file.toString()) ? "" : " of " + file.getFileName()));
     }
 }

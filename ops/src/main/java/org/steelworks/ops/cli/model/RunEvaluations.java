@@ -17,12 +17,12 @@ import org.steelworks.ops.run.scores.NextCheckpoint;
  *
  * @param spec the evaluation, with the run's folder as the model
  */
-record RunEvaluations(EvalSpec spec, PrintWriter err, One evaluator) {
+record RunEvaluations(EvalSpec spec, PrintWriter err, CheckpointEvaluator evaluator) {
     private static final long POLL_INTERVAL_NS = TimeUnit.SECONDS.toNanos(2);
 
     /** Evaluates one checkpoint. */
     @FunctionalInterface
-    interface One {
+    interface CheckpointEvaluator {
         void evaluate(EvalSpec checkpoint, long step) throws IOException;
     }
 

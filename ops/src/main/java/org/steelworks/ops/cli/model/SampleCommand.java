@@ -195,7 +195,8 @@ public final class SampleCommand implements Callable<Integer> {
         }
         spec.commandLine()
                 .getErr()
-                .println(String.format(Locale.ROOT, "  prompt %d/%d  %d of %d right", done, total, correct, completions));
+                .println(String.format(
+                        Locale.ROOT, "  prompt %d/%d  %d of %d right", done, total, correct, completions));
     }
 
     private static boolean isCorrect(JsonNode answer) {

@@ -58,7 +58,7 @@ final class SamplingOptions {
         if (greedy) {
             return new Sampling(0, 0, 1, repetitionPenalty == null ? 1 : repetitionPenalty, seed);
         }
-        GenerationDefaults.Wish overrides = new GenerationDefaults.Wish(
+        GenerationDefaults.Overrides overrides = new GenerationDefaults.Overrides(
                 Optional.ofNullable(temperature),
                 Optional.ofNullable(topK),
                 Optional.ofNullable(topP),

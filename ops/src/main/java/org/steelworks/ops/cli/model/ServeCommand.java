@@ -19,7 +19,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.node.http.HttpSettings;
-import org.steelworks.ops.node.wiring.EndSignals;
+import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.serve.ReasoningOutput;
 import org.steelworks.ops.serve.ServeSystemSettings;
 import org.steelworks.ops.serve.Serving;
@@ -164,7 +164,7 @@ public final class ServeCommand implements Callable<Integer> {
                 allowedHosts,
                 reasoning,
                 base.folder());
-        CompletableFuture<Integer> shutdown = EndSignals.first();
+        CompletableFuture<Integer> shutdown = ShutdownSignals.first();
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();
             serving.notes().forEach(err::println);

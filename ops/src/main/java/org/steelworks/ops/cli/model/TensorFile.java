@@ -80,10 +80,11 @@ final class TensorFile {
         Store store = new DirectoryStore(absolute.getParent());
         store.makeFolder("");
         String name = absolute.getFileName().toString();
-        List<SafetensorsHeader.Declared> declared = new ArrayList<>();
+        List<SafetensorsHeader.TensorSpec> declared = new ArrayList<>();
         Map<String, HostTensor> byName = new LinkedHashMap<>();
         for (HostTensor tensor : tensors) {
-            declared.add(new SafetensorsHeader.Declared(tensor.name(), ElementType.of(tensor.dtype()), tensor.shape()));
+            declared.add(
+                    new SafetensorsHeader.TensorSpec(tensor.name(), ElementType.of(tensor.dtype()), tensor.shape()));
             byName.put(tensor.name(), tensor);
         }
         SafetensorsHeader header = SafetensorsHeader.sorted(declared);

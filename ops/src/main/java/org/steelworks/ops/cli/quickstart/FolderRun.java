@@ -147,7 +147,8 @@ final class FolderRun {
         long steps = recipe.training().train().steps();
         RunRecord earlier = RunRecord.read(dir.resolve("run"));
         if (earlier.steps() > 0) {
-            console.println("  step " + earlier.steps() + " of " + steps + " is done, kills so far: " + earlier.kills());
+            console.println(
+                    "  step " + earlier.steps() + " of " + steps + " is done, kills so far: " + earlier.kills());
         }
         KillPlan plan = KillPlan.of(earlier.steps(), steps, workers, earlier.kills(), kills);
         JobView finalStatus = job(node, recipe, new TrainingStage(node::killWorker, console, steps, plan));
@@ -169,8 +170,8 @@ final class FolderRun {
 
     void requireSuccess(JobView finalStatus) {
         if (finalStatus.state() != JobState.SUCCEEDED) {
-            throw new NodeFailure("training ended as " + finalStatus.state() + " at step " + finalStatus.step() + ": " + finalStatus.reason()
-                    + "; logs are in " + dir.resolve("node/logs"));
+            throw new NodeFailure("training ended as " + finalStatus.state() + " at step " + finalStatus.step() + ": "
+                    + finalStatus.reason() + "; logs are in " + dir.resolve("node/logs"));
         }
     }
 

@@ -41,7 +41,9 @@ public final class HeldOutText {
                     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                         String text = JSON.readTree(line).path("text").asText();
                         charactersToHoldOut += share * text.length();
-                        int cut = charactersToHoldOut < Math.min(passage, text.length()) ? text.length() : cut(text, (int) charactersToHoldOut);
+                        int cut = charactersToHoldOut < Math.min(passage, text.length())
+                                ? text.length()
+                                : cut(text, (int) charactersToHoldOut);
                         charactersToHoldOut -= text.length() - cut;
                         write(trainingOut, text.substring(0, cut));
                         write(heldOutStream, text.substring(cut));

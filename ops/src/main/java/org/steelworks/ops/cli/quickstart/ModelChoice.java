@@ -94,9 +94,7 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
 
     /** Returns the step limit, regardless of the time. Only a tiny text has one. */
     static long maxSteps(long textTokens, long tokensPerStep) {
-        return textTokens < TINY_TEXT
-                ? Math.max(MIN_STEPS, MAX_EPOCHS * textTokens / tokensPerStep)
-                : Long.MAX_VALUE;
+        return textTokens < TINY_TEXT ? Math.max(MIN_STEPS, MAX_EPOCHS * textTokens / tokensPerStep) : Long.MAX_VALUE;
     }
 
     private static long tokensPerStep(int microBatch, int sequence) {

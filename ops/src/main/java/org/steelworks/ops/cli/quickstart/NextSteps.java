@@ -18,7 +18,8 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
     /** Uses this process's working directory, and the checkout that the launcher passed in. */
     static NextSteps of(Path dir, int workers) {
         Path workingDir = Path.of("").toAbsolutePath();
-        return new NextSteps(Path.of(System.getProperty("steel.home", workingDir.toString())), workingDir, dir, workers);
+        return new NextSteps(
+                Path.of(System.getProperty("steel.home", workingDir.toString())), workingDir, dir, workers);
     }
 
     /**
@@ -48,7 +49,8 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
                 "The dashboard stopped with this command. Start a cluster that keeps running (dashboard at"
                         + " http://127.0.0.1:7600):",
                 "  " + steel + " up --workers " + workers + " --dir " + shellPath(dir.resolve("cluster")),
-                "  " + steel + " submit " + shellPath(dir.resolve("recipe.yaml")) + " --follow     # in a second terminal");
+                "  " + steel + " submit " + shellPath(dir.resolve("recipe.yaml"))
+                        + " --follow     # in a second terminal");
     }
 
     /**
@@ -71,7 +73,8 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
         lines.addAll(List.of(
                 "Train it longer, or edit the recipe and train from scratch:",
                 "  " + steel + " continue " + shellPath(dir.resolve("run")) + " --steps +200",
-                "  " + steel + " train " + shellPath(dir.resolve("recipe.yaml")) + " --dir " + shellPath(dir.resolve("run-2")),
+                "  " + steel + " train " + shellPath(dir.resolve("recipe.yaml")) + " --dir "
+                        + shellPath(dir.resolve("run-2")),
                 "See what was read, kept and dropped, and why:",
                 "  " + shellPath(dir.resolve("clean/report.html"))));
         return lines;
@@ -94,7 +97,8 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
                 "  " + steel() + " pack --in " + shellPath(dir.resolve("clean")) + " --tokenizer "
                         + OwnTextRecipe.PRETRAINED + " --block " + (OwnTextRecipe.PRETRAINED_SEQUENCE + 1) + " --out "
                         + shellPath(dir.resolve("pretrained-shards")),
-                "  " + steel() + " train " + shellPath(dir.resolve("pretrained.yaml")) + " --dir " + run + " --workers 1",
+                "  " + steel() + " train " + shellPath(dir.resolve("pretrained.yaml")) + " --dir " + run
+                        + " --workers 1",
                 "  " + steel() + " generate --model " + run + " --prompt 'Your words'");
     }
 

@@ -49,8 +49,8 @@ record Opening(List<String> prompts, String question) {
      * @param cleaned files of all text
      */
     static Opening of(List<Path> heldOut, List<Path> cleaned) throws IOException {
-        Found unseen = Found.in(heldOut);
-        Found all = Found.in(cleaned);
+        Candidates unseen = Candidates.in(heldOut);
+        Candidates all = Candidates.in(cleaned);
         Set<String> sentences = unseen.sentences.size() >= PROMPTS ? unseen.sentences : all.sentences;
         List<String> best = Stream.of(sentences, all.others, all.answers)
                 .filter(found -> !found.isEmpty())
@@ -65,14 +65,14 @@ record Opening(List<String> prompts, String question) {
     }
 
     /** Collects the distinct openings in some files. */
-    private static final class Found {
+    private static final class Candidates {
         private final Set<String> sentences = new LinkedHashSet<>();
         private final Set<String> answers = new LinkedHashSet<>();
         private final Set<String> others = new LinkedHashSet<>();
         private String question = "";
 
-        static Found in(List<Path> files) throws IOException {
-            Found found = new Found();
+        static Candidates in(List<Path> files) throws IOException {
+            Candidates found = new Candidates();
             for (Path file : files) {
                 try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
                     int remaining = MAX_CANDIDATES;
@@ -89,7 +89,9 @@ record Opening(List<String> prompts, String question) {
             Matcher answerMatch = ANSWER.matcher(text);
             if (answerMatch.find()) {
                 Matcher questionMatch = QUESTION.matcher(text);
-                question = question.isEmpty() && questionMatch.find() ? questionMatch.group(1).strip() : question;
+                question = question.isEmpty() && questionMatch.find()
+                        ? questionMatch.group(1).strip()
+                        : question;
                 add(answers, of(answerMatch.group(1)));
                 return;
             }

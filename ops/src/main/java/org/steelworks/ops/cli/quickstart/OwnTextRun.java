@@ -104,8 +104,9 @@ public final class OwnTextRun {
         boolean small = index.tokens() < MIN_USEFUL_TOKENS;
         if (small) {
             OwnTextRecipe.writePretrained(dir, index.tokens());
-            console.println("  This text is too small to train a useful model from scratch. Start from a pretrained model"
-                    + " instead: the commands are shown at the end.");
+            console.println(
+                    "  This text is too small to train a useful model from scratch. Start from a pretrained model"
+                            + " instead: the commands are shown at the end.");
         }
         Recipe planned = stages.run(Stage.CHOOSE, () -> recipe(index, finishSeconds, seed));
         Opening opening = Opening.of(Files.exists(heldOut()) ? List.of(heldOut()) : List.of(), documents);
@@ -146,7 +147,8 @@ public final class OwnTextRun {
             DoubleSupplier clock = () -> earlier.seconds() + stages.elapsed();
             TimeRule rule = timeRule(clock.getAsDouble(), finishSeconds, ModelChoice.maxSteps(index.tokens(), perStep));
             if (rule.budget() > spec.time().toSeconds()) {
-                console.println("  The time given by --minutes is nearly used up, so this run will take a little longer.");
+                console.println(
+                        "  The time given by --minutes is nearly used up, so this run will take a little longer.");
             }
             new TimedTraining(dir, run, console, rule, clock).train(node, recipe);
         } else {
@@ -242,7 +244,11 @@ public final class OwnTextRun {
         int vocabularySize = OwnTextRecipe.vocabulary(bytes);
         TokenizerTraining.Outcome outcome = TokenizerTraining.run(
                 new TokenizerTraining.Spec(
-                        documents, tokenizer, vocabularySize, 2, Runtime.getRuntime().availableProcessors()),
+                        documents,
+                        tokenizer,
+                        vocabularySize,
+                        2,
+                        Runtime.getRuntime().availableProcessors()),
                 new TokenizerTraining.Progress() {
                     @Override
                     public void reading(long done, long total) {
@@ -272,7 +278,8 @@ public final class OwnTextRun {
             int sequence = index.blockLength() - 1;
             double now = stages.elapsed();
             double secondsLeft = timeRule(now, finishSeconds, Long.MAX_VALUE).target() - now;
-            ModelChoice choice = ModelChoice.of(index.tokens(), secondsLeft, sequence, size -> tokensPerSecond(index, size));
+            ModelChoice choice =
+                    ModelChoice.of(index.tokens(), secondsLeft, sequence, size -> tokensPerSecond(index, size));
             ModelSpec model = OwnTextRecipe.model(choice.size(), index.vocabularySize(), sequence);
             OwnTextRecipe.write(dir, model, choice, spec.workers(), seed, device);
             choice.reasons(ParameterTable.of(model).elements()).forEach(reason -> console.println("  " + reason));

@@ -32,7 +32,8 @@ public record OwnTextSpec(
     /** The time budget for a value of {@code --minutes}. */
     static Duration minutes(int minutes) {
         if (minutes < 1 || minutes > MAX_MINUTES) {
-            throw new IllegalArgumentException("--minutes is " + minutes + ", must be 1 to " + MAX_MINUTES + " (a week)");
+            throw new IllegalArgumentException(
+                    "--minutes is " + minutes + ", must be 1 to " + MAX_MINUTES + " (a week)");
         }
         return Duration.ofMinutes(minutes);
     }

@@ -18,7 +18,7 @@ import org.steelworks.ops.cli.console.NodeLog;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.data.TextOptions;
 import org.steelworks.ops.cli.train.DeviceChoice;
-import org.steelworks.ops.node.wiring.EndSignals;
+import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -105,7 +105,7 @@ public final class QuickstartCommand implements Callable<Integer> {
             } else {
                 runOnOwnText(new Screen(status));
             }
-        } catch (EndSignals.EndAsked interruption) {
+        } catch (ShutdownSignals.ShutdownRequested interruption) {
             spec.commandLine().getErr().println("Interrupted; continue with --resume");
             return interruption.exitCode();
         } catch (IllegalArgumentException e) {
@@ -127,7 +127,9 @@ public final class QuickstartCommand implements Callable<Integer> {
         int defaultWorkers = gpus.size() == 1 && CudaDevices.detect().names().size() > 1 ? 1 : 2;
         QuickstartSpec run = new QuickstartSpec(
                 folder, workers == null ? defaultWorkers : workers, kills == null ? 1 : kills, resume, port, seed);
-        new QuickstartRun(run, console).withDevice(share(gpus, run.workers(), console)).run();
+        new QuickstartRun(run, console)
+                .withDevice(share(gpus, run.workers(), console))
+                .run();
     }
 
     private void runOnOwnText(QuickstartConsole console) throws Exception {

@@ -92,9 +92,9 @@ public final class QuickstartRun {
         ScoreReport scores =
                 stages.run(Stage.EVALUATE, () -> evaluate(model, trained.device(), dir.resolve("corpus/exam")));
         List<String> samples = run.samples(trained, List.of(PROMPT), Sampling.GREEDY);
-        Interview quiz = stages.run(
+        ChatQuiz quiz = stages.run(
                 Stage.ASK,
-                () -> Interview.of(
+                () -> ChatQuiz.of(
                         LanguageModel.load(model, null, trained.device()),
                         QuickstartCorpus.questions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)));
         ObjectNode summary = run.summary(cleaned, index, recipe, trained.sha256());
@@ -145,12 +145,13 @@ public final class QuickstartRun {
                 return earlier.get();
             }
         }
-        QuickstartCorpus.Written raw = stages.run(Stage.CORPUS, () -> corpus(dir.resolve("corpus")));
-        console.println("  " + raw.records() + " raw records in " + raw.files().size() + " files, including noisy ones");
+        QuickstartCorpus.Output raw = stages.run(Stage.CORPUS, () -> corpus(dir.resolve("corpus")));
+        console.println(
+                "  " + raw.records() + " raw records in " + raw.files().size() + " files, including noisy ones");
         return stages.run(Stage.PREPARE, () -> prepare(node, raw.raw()));
     }
 
-    private QuickstartCorpus.Written corpus(Path corpus) throws IOException {
+    private QuickstartCorpus.Output corpus(Path corpus) throws IOException {
         Files.createDirectories(corpus);
         return QuickstartCorpus.write(corpus, QuickstartCorpus.DEFAULT_SEED);
     }

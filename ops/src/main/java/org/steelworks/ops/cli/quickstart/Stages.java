@@ -129,9 +129,11 @@ final class Stages {
             for (String prompt : prompts) {
                 // with one seed, all samples would draw the same random numbers
                 Sampling promptSampling = sampling.withSeed(sampling.seed() + samples.size());
-                TextGenerator.Settings settings = new TextGenerator.Settings(SAMPLE_TOKENS, promptSampling, generator.defaultStops());
+                TextGenerator.Settings settings =
+                        new TextGenerator.Settings(SAMPLE_TOKENS, promptSampling, generator.defaultStops());
                 samples.add(prompt
-                        + generator.complete(prompt, settings, piece -> {}, () -> false)
+                        + generator
+                                .complete(prompt, settings, piece -> {}, () -> false)
                                 .text());
             }
             return samples;

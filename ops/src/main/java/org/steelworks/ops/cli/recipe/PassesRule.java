@@ -32,7 +32,7 @@ public final class PassesRule {
                 mostRepeated.path(),
                 MAX_EPOCHS);
         long suggestedSteps = Math.max(1, (long) (steps * (MAX_EPOCHS / passes)));
-        return Optional.of(
-                new Advice(problem, String.format(Locale.ROOT, "Add text, or train for about %d steps", suggestedSteps)));
+        return Optional.of(new Advice(
+                problem, String.format(Locale.ROOT, "Add text, or train for about %d steps", suggestedSteps)));
     }
 }

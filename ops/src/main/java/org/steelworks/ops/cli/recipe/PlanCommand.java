@@ -112,7 +112,8 @@ public final class PlanCommand implements Callable<Integer> {
         if (!(resolved.spec() instanceof RunSpec.Training run)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    recipe.file() + ": a recipe of kind " + resolved.spec().kind().key() + " trains nothing");
+                    recipe.file() + ": a recipe of kind "
+                            + resolved.spec().kind().key() + " trains nothing");
         }
         int count = workers != null
                 ? workers

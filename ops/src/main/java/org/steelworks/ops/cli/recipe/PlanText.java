@@ -40,7 +40,10 @@ final class PlanText {
         if (plan.has("device_memory_per_worker")) {
             printMemory(out, "memory of its device", plan.path("device_memory_per_worker"));
             JsonNode gpuBytes = plan.path("device_memory_bytes");
-            row(out, "  the GPU has", gpuBytes.isMissingNode() ? "unknown here; use --gpu-memory" : size(gpuBytes.asLong()));
+            row(
+                    out,
+                    "  the GPU has",
+                    gpuBytes.isMissingNode() ? "unknown here; use --gpu-memory" : size(gpuBytes.asLong()));
             long free = plan.path("device_free_bytes").asLong();
             if (free < gpuBytes.asLong()) {
                 row(out, "  free now", size(free));

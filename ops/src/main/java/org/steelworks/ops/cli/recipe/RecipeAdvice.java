@@ -66,7 +66,8 @@ public final class RecipeAdvice {
     }
 
     private RecipeProblem problem(String key, Advice warning) {
-        return new RecipeProblem(RecipeProblem.Code.CONTRADICTION, recipe.location(key), key, warning.problem(), warning.hint());
+        return new RecipeProblem(
+                RecipeProblem.Code.CONTRADICTION, recipe.location(key), key, warning.problem(), warning.hint());
     }
 
     /** Returns the end token from the shard index, or else from the tokenizer. */

@@ -17,8 +17,9 @@ public final class RecipePasses {
         List<String> lines = new ArrayList<>();
         if (recipe.spec() instanceof RunSpec.Training run) {
             // encoding takes seconds, and only packing makes the number of rows a poor estimate
-            boolean encodes =
-                    run.kind().isFineTuning() && run.examples().packed() && run.model().init() != null;
+            boolean encodes = run.kind().isFineTuning()
+                    && run.examples().packed()
+                    && run.model().init() != null;
             SourcePasses passes = of(recipe, encodes ? Workload.of(run) : Workload.full(run));
             passes.lines().forEach(line -> lines.add(run.kind().isFineTuning() ? "about " + line : line));
             lines.addAll(passes.warnings());

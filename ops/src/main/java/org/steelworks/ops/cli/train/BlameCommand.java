@@ -118,14 +118,16 @@ public final class BlameCommand implements Callable<Integer> {
                     withBaseline(norms[(int) (spikeStep - 1)], levels.get("gradient_norm"))));
             long worst = Collections.max(
                     baseline.keySet(),
-                    Comparator.comparingDouble(
-                            spikeStep -> losses[(int) (spikeStep - 1)] - baseline.get(spikeStep).getOrDefault("loss", losses[(int) (spikeStep - 1)])));
-            out.println("\nTo rank the samples of a step:\n  steel blame " + shellQuote(dir.toString()) + " --step " + worst);
+                    Comparator.comparingDouble(spikeStep -> losses[(int) (spikeStep - 1)]
+                            - baseline.get(spikeStep).getOrDefault("loss", losses[(int) (spikeStep - 1)])));
+            out.println("\nTo rank the samples of a step:\n  steel blame " + shellQuote(dir.toString()) + " --step "
+                    + worst);
         }
     }
 
     private static void add(SortedMap<Long, Map<String, Double>> baseline, String name, SpikeRule.Spike spike) {
-        baseline.computeIfAbsent(spike.step(), spikeStep -> new LinkedHashMap<>()).put(name, spike.usual());
+        baseline.computeIfAbsent(spike.step(), spikeStep -> new LinkedHashMap<>())
+                .put(name, spike.usual());
     }
 
     private static String withBaseline(double value, Double baseline) {
@@ -142,7 +144,8 @@ public final class BlameCommand implements Callable<Integer> {
         ObjectNode result = JsonNodeFactory.instance.objectNode().put("step", blame.step());
         ArrayNode samples = result.putArray("samples");
         for (Blame.Blamed blamed : blame.samples()) {
-            ObjectNode sample = samples.addObject().put("sample", blamed.sample().number());
+            ObjectNode sample =
+                    samples.addObject().put("sample", blamed.sample().number());
             put(sample, "loss", blamed.loss());
             put(sample, "gradient_norm", blamed.gradientNorm());
             sample.setAll(blamed.sample().json());
@@ -169,7 +172,8 @@ public final class BlameCommand implements Callable<Integer> {
         }
         blame.samples().stream().limit(Math.max(0, shown)).forEach(blamed -> {
             out.println();
-            SampleText.print(out, blamed.sample(), String.format(Locale.ROOT, ", loss %.4f", blamed.loss()), blamed.marked());
+            SampleText.print(
+                    out, blamed.sample(), String.format(Locale.ROOT, ", loss %.4f", blamed.loss()), blamed.marked());
         });
         out.println("\nTo train on without the worst samples:\n  " + fork(blame));
     }
@@ -179,8 +183,9 @@ public final class BlameCommand implements Callable<Integer> {
                         || Set.of("", ".", "..").contains(dir.getFileName().toString())
                 ? dir.toAbsolutePath().normalize()
                 : dir;
-        return "steel fork " + shellQuote(run.toString()) + " --at " + (step - 1) + " --dir " + shellQuote(run + "-skip-" + step)
-                + " --skip " + blame.skip().stream().map(String::valueOf).collect(Collectors.joining(","));
+        return "steel fork " + shellQuote(run.toString()) + " --at " + (step - 1) + " --dir "
+                + shellQuote(run + "-skip-" + step) + " --skip "
+                + blame.skip().stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
     /** Quotes text as one shell argument. */

@@ -187,7 +187,8 @@ public final class CheckpointCommand implements Runnable {
             return CheckpointLocation.catalog(folder).list();
         }
         CheckpointFolder checkpoint = CheckpointFolder.open(new DirectoryStore(folder), "");
-        return List.of(new CheckpointCatalog.Listing(checkpoint.manifest().facts().step(), checkpoint, null));
+        return List.of(
+                new CheckpointCatalog.Listing(checkpoint.manifest().facts().step(), checkpoint, null));
     }
 
     /** Finds a checkpoint, and verifies all its checksums. */

@@ -152,9 +152,14 @@ final class ConsoleProgress implements JobFollower.Listener {
         return addObjectiveMetrics(new FittedLine().add("  step " + step + "/" + steps))
                 .add(
                         String.format(
-                                Locale.ROOT, "grad %.2f", lastMetrics.path("grad_norm").asDouble()),
+                                Locale.ROOT,
+                                "grad %.2f",
+                                lastMetrics.path("grad_norm").asDouble()),
                         5)
-                .add(String.format(Locale.ROOT, "lr %.1e", lastMetrics.path("lr").asDouble()), 4)
+                .add(
+                        String.format(
+                                Locale.ROOT, "lr %.1e", lastMetrics.path("lr").asDouble()),
+                        4)
                 .add(
                         String.format(
                                 Locale.ROOT,

@@ -62,7 +62,8 @@ public final class DeviceChoice {
                 CUDA_RECIPE.matcher(Files.readString(recipe)).find() ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         if (requested().orElse(originalDevice) != originalDevice) {
             throw new IllegalArgumentException("--device is " + device + ", but the run in " + recipe.getParent()
-                    + " began on " + originalDevice.key() + ": leave out --device, or name another folder with " + folderOption);
+                    + " began on " + originalDevice.key() + ": leave out --device, or name another folder with "
+                    + folderOption);
         }
         return originalDevice;
     }

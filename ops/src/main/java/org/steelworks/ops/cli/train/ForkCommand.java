@@ -134,7 +134,8 @@ public final class ForkCommand implements Callable<Integer> {
             if (zeroRateMessage != null) {
                 spec.commandLine()
                         .getErr()
-                        .println("warning: " + zeroRateMessage + "; set train.schedule.decay_steps or train.schedule.min_lr");
+                        .println("warning: " + zeroRateMessage
+                                + "; set train.schedule.decay_steps or train.schedule.min_lr");
             }
         }
         try (ReplayProgress progress = new ReplayProgress(spec, "replaying")) {

@@ -45,7 +45,8 @@ record LocalPipeline(CommandSpec command, LocalTraining training, PipelineStages
 
     private void evaluate(Recipe recipe, Path folder) throws IOException {
         EvalSpec evalSpec = EvalMain.spec(recipe, folder);
-        ScoreReport report = EvalCommand.score(command, evalSpec.withModel(StepArguments.local(command, evalSpec.model())));
+        ScoreReport report =
+                EvalCommand.score(command, evalSpec.withModel(StepArguments.local(command, evalSpec.model())));
         PrintWriter out = command.commandLine().getOut();
         ScoreText.print(out, report, false);
         out.flush();

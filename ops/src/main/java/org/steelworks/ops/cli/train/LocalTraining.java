@@ -24,8 +24,8 @@ import org.steelworks.ops.cli.recipe.RecipeAdvice;
 import org.steelworks.ops.cli.recipe.RecipePasses;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import org.steelworks.ops.jobs.train.TrainingSettings;
-import org.steelworks.ops.node.wiring.EndSignals;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.node.wiring.TrainJob;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.run.files.FolderRecipe;
@@ -106,13 +106,15 @@ public final class LocalTraining {
         }
         RunThreads existingThreads = RunThreads.of(folder, RunRecipes.reader());
         int kernelThreads = kernelThreads(recipe, existingThreads);
-        String refusal =
-                FolderRecipe.refusal(folder, existingThreads, resolved(recipe, existingThreads, kernelThreads), RunRecipes.reader());
+        String refusal = FolderRecipe.refusal(
+                folder, existingThreads, resolved(recipe, existingThreads, kernelThreads), RunRecipes.reader());
         if (refusal != null) {
             throw new CommandFailure(CommandFailure.USAGE, refusal);
         }
         // the recorded recipe keeps the initial thread count; the chapters record the current one
-        String text = existingThreads == null ? recipe.resolvedYaml() : RunThreads.withThreads(recipe.resolvedYaml(), existingThreads.recorded());
+        String text = existingThreads == null
+                ? recipe.resolvedYaml()
+                : RunThreads.withThreads(recipe.resolvedYaml(), existingThreads.recorded());
 
         int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
         if (recipe.training().train().device() == TrainSpec.Device.CUDA) {
@@ -162,7 +164,7 @@ public final class LocalTraining {
                 new ConsoleMirror(command).catchUpFinished(folder, mirror);
             }
             return exitCode(command, finalStatus);
-        } catch (EndSignals.EndAsked interruption) {
+        } catch (ShutdownSignals.ShutdownRequested interruption) {
             command.commandLine().getErr().println("Interrupted; continue with --resume");
             return interruption.exitCode();
         }
@@ -179,13 +181,16 @@ public final class LocalTraining {
                         && setting.origin().kind() == Origin.Kind.BUILT_IN);
         // GPU runs of earlier releases have another default
         boolean usesGpuDefault = isDefault && recipe.training().train().device() == TrainSpec.Device.CUDA;
-        return threads == null && existingThreads != null && (usesGpuDefault || requested == existingThreads.recorded()) ? existingThreads.present() : requested;
+        return threads == null && existingThreads != null && (usesGpuDefault || requested == existingThreads.recorded())
+                ? existingThreads.present()
+                : requested;
     }
 
     /** Returns the recipe text to compare with the run's. A new chapter may change the thread count. */
     private String resolved(Recipe recipe, RunThreads existingThreads, int kernelThreads) {
         boolean mayChangeThreads = chapter.requested() && existingThreads != null;
-        return RunThreads.withThreads(recipe.resolvedYaml(), mayChangeThreads ? existingThreads.present() : kernelThreads);
+        return RunThreads.withThreads(
+                recipe.resolvedYaml(), mayChangeThreads ? existingThreads.present() : kernelThreads);
     }
 
     /** Returns the number of workers that this machine supports: one per GPU, or one per core on CPUs. */
@@ -203,13 +208,18 @@ public final class LocalTraining {
     private int exitCode(CommandSpec command, JobView finalStatus) {
         succeeded = finalStatus.state() == JobState.SUCCEEDED;
         if (finalStatus.state() == JobState.SUCCEEDED) {
-            command.commandLine().getErr().println("Done: step " + finalStatus.step() + ", files in " + finalStatus.dir());
+            command.commandLine()
+                    .getErr()
+                    .println("Done: step " + finalStatus.step() + ", files in " + finalStatus.dir());
             return 0;
         }
         if (finalStatus.state() == JobState.STOPPED) {
-            command.commandLine().getErr().println("Stopped at step " + finalStatus.step() + "; continue with --resume");
+            command.commandLine()
+                    .getErr()
+                    .println("Stopped at step " + finalStatus.step() + "; continue with --resume");
             return 0;
         }
-        throw new CommandFailure(CommandFailure.FAILED, "the run failed at step " + finalStatus.step() + ": " + finalStatus.reason());
+        throw new CommandFailure(
+                CommandFailure.FAILED, "the run failed at step " + finalStatus.step() + ": " + finalStatus.reason());
     }
 }

@@ -69,7 +69,8 @@ public final class TrainCommand implements Callable<Integer> {
         }
         List<String> overrides = new ArrayList<>(sets);
         overrides.addAll(training.overrides());
-        Recipe trainingRecipe = RecipeOptions.requireTraining(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
+        Recipe trainingRecipe =
+                RecipeOptions.requireTraining(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
         requireNew(folder);
         HubRecipes.download(spec, trainingRecipe);
         return training.run(spec, RecipeOptions.resuming(trainingRecipe, folder), recipe.toString(), folder);

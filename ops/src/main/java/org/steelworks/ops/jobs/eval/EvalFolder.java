@@ -21,7 +21,7 @@ import org.steelworks.ops.run.files.RunRecipes;
 
 /**
  * The files of an evaluation job: {@code recipe.resolved.yaml}, {@code evaluation.yaml} (pins the checkpoint that was
- * newest at the start), {@code evaluation.json} (the {@link EvalAbout}) and {@code results}.
+ * newest at the start), {@code evaluation.json} (the {@link EvalMetadata}) and {@code results}.
  */
 final class EvalFolder {
     private static final String PINNED_RECIPE_FILE = "evaluation.yaml";
@@ -130,10 +130,10 @@ final class EvalFolder {
     }
 
     /** The model and fingerprint that the first process reported; empty before there was one. */
-    Optional<EvalAbout> metadata() throws IOException {
+    Optional<EvalMetadata> metadata() throws IOException {
         Path file = dir.resolve(METADATA_FILE);
         try {
-            return Optional.of(EvalAbout.read(Files.readString(file)));
+            return Optional.of(EvalMetadata.read(Files.readString(file)));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (IOException e) {
@@ -145,12 +145,12 @@ final class EvalFolder {
         }
     }
 
-    void saveMetadata(EvalAbout metadata) throws IOException {
+    void saveMetadata(EvalMetadata metadata) throws IOException {
         Disk.replace(dir.resolve(METADATA_FILE), metadata.write());
     }
 
     /** Whether the results are complete. The sample journal is deleted after they are written. */
-    boolean isPublished(EvalAbout metadata) throws IOException {
+    boolean isPublished(EvalMetadata metadata) throws IOException {
         Optional<Path> newest = EvalScores.file(dir);
         return newest.isPresent()
                 && Files.getLastModifiedTime(newest.get()).toMillis() >= startedMs()

@@ -34,18 +34,18 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     /** Published on the node's event stream: whether the worker of a slot serves a run. */
     public record SlotUse(int slot, boolean trains) implements Command {}
 
-    private record Asked(Order order) implements Command {}
+    private record Request(Order order) implements Command {}
 
-    private record Said(String process, String line) implements Command {}
+    private record OutputLine(String process, String line) implements Command {}
 
-    private record Over(String process, int slot, String exitReason) implements Command {}
+    private record Exited(String process, int slot, String exitReason) implements Command {}
 
     private record Copied(String process, int slot, String recipe, Throwable failure) implements Command {}
 
-    private record AskerGone(String process) implements Command {}
+    private record RequesterTerminated(String process) implements Command {}
 
     /** The state of a requested process, kept until its requester terminates. */
-    private static final class Held {
+    private static final class ProcessState {
         private final ActorRef<EvalProtocol.Report> requester;
         private final Map<Long, String> answers = new TreeMap<>();
         /** Null while its model is being copied. */
@@ -56,7 +56,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         private String failure = "";
         private Ended end;
 
-        Held(Order first) {
+        ProcessState(Order first) {
             this.requester = first.replyTo();
             this.order = first;
         }
@@ -74,7 +74,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     /** The copied model that each slot uses. */
     private final Map<Integer, RunId> copied = new HashMap<>();
 
-    private final Map<String, Held> processes = new HashMap<>();
+    private final Map<String, ProcessState> processes = new HashMap<>();
     /** Slots whose process has not exited yet. This includes killed processes, which still hold memory. */
     private final BitSet alive = new BitSet();
     /** Slots whose GPU a training run uses. A reference pass does not use them. */
@@ -101,28 +101,28 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                         SlotUse.class, context.getSelf().narrow()));
         context.getSystem()
                 .receptionist()
-                .tell(Receptionist.register(EvalProtocol.KEY, context.messageAdapter(Order.class, Asked::new)));
+                .tell(Receptionist.register(EvalProtocol.KEY, context.messageAdapter(Order.class, Request::new)));
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onRequest)
-                .onMessage(Said.class, this::onOutputLine)
+                .onMessage(Request.class, this::onRequest)
+                .onMessage(OutputLine.class, this::onOutputLine)
                 .onMessage(Copied.class, this::onCopied)
                 .onMessage(SlotUse.class, use -> {
                     training.set(use.slot(), use.trains());
                     return this;
                 })
-                .onMessage(Over.class, this::onExited)
-                .onMessage(AskerGone.class, this::onRequesterTerminated)
+                .onMessage(Exited.class, this::onExited)
+                .onMessage(RequesterTerminated.class, this::onRequesterTerminated)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
     }
 
-    private Behavior<Command> onRequest(Asked request) {
+    private Behavior<Command> onRequest(Request request) {
         Order order = request.order();
-        Held state = processes.get(order.process());
+        ProcessState state = processes.get(order.process());
         if (state == null) {
             begin(order);
         } else if (state.end != null) {
@@ -163,12 +163,13 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
             slot = alive.nextClearBit(slot + 1);
         }
         if (slot >= maxProcesses) {
-            order.replyTo().tell(new Ended(name, Why.BUSY, "the node has " + maxProcesses + " evaluation processes already"));
+            order.replyTo()
+                    .tell(new Ended(name, Why.BUSY, "the node has " + maxProcesses + " evaluation processes already"));
             return;
         }
         alive.set(slot);
-        processes.put(name, new Held(order));
-        getContext().watchWith(order.replyTo(), new AskerGone(name));
+        processes.put(name, new ProcessState(order));
+        getContext().watchWith(order.replyTo(), new RequesterTerminated(name));
         if (reference.isEmpty() || order.replyTo().path().address().hasLocalScope()) {
             start(name, slot, order.recipe());
         } else {
@@ -193,7 +194,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     private Behavior<Command> onCopied(Copied copy) {
         if (copy.failure() != null) {
-            return onExited(new Over(
+            return onExited(new Exited(
                     copy.process(),
                     copy.slot(),
                     "the reference model cannot be copied to its node: "
@@ -208,7 +209,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     }
 
     private void start(String name, int slot, String recipe) {
-        Held state = processes.get(name);
+        ProcessState state = processes.get(name);
         ActorRef<Command> self = getContext().getSelf();
         try {
             state.process = EvalProcess.start(
@@ -216,11 +217,11 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                     slot,
                     state.order.confined(),
                     log,
-                    line -> self.tell(new Said(name, line)),
-                    exitReason -> self.tell(new Over(name, slot, exitReason)));
+                    line -> self.tell(new OutputLine(name, line)),
+                    exitReason -> self.tell(new Exited(name, slot, exitReason)));
         } catch (IOException e) {
             state.failure = "its process cannot be started: " + e.getMessage();
-            self.tell(new Over(name, slot, state.failure));
+            self.tell(new Exited(name, slot, state.failure));
         }
     }
 
@@ -232,8 +233,8 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         }
     }
 
-    private Behavior<Command> onOutputLine(Said output) {
-        Held state = processes.get(output.process());
+    private Behavior<Command> onOutputLine(OutputLine output) {
+        ProcessState state = processes.get(output.process());
         if (state == null) {
             return this;
         }
@@ -253,9 +254,9 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         return this;
     }
 
-    private Behavior<Command> onExited(Over exited) {
+    private Behavior<Command> onExited(Exited exited) {
         free(exited.slot());
-        Held state = processes.get(exited.process());
+        ProcessState state = processes.get(exited.process());
         if (state != null) {
             state.end = state.failure.isEmpty()
                     ? new Ended(exited.process(), Why.LOST, exited.exitReason())
@@ -266,13 +267,13 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         return this;
     }
 
-    private Behavior<Command> onRequesterTerminated(AskerGone terminated) {
+    private Behavior<Command> onRequesterTerminated(RequesterTerminated terminated) {
         processes.remove(terminated.process()).kill();
         return this;
     }
 
     private Behavior<Command> onPostStop(PostStop signal) {
-        processes.values().forEach(Held::kill);
+        processes.values().forEach(ProcessState::kill);
         return this;
     }
 }

@@ -27,7 +27,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
-import org.steelworks.ops.jobs.eval.ProcessPool.One;
+import org.steelworks.ops.jobs.eval.ProcessPool.RemoteProcess;
 import org.steelworks.ops.run.files.RunNews;
 import org.steelworks.ops.run.scores.NextCheckpoint;
 
@@ -43,15 +43,15 @@ import org.steelworks.ops.run.scores.NextCheckpoint;
 public final class EvalJob extends ProcessPoolJob {
     private static final long CHECKPOINT_POLL_NS = Duration.ofSeconds(2).toNanos();
 
-    private record Said(String line) implements Message {}
+    private record OutputLine(String line) implements Message {}
 
-    private record Over(String exitReason) implements Message {}
+    private record Exited(String exitReason) implements Message {}
 
-    private final EvalTurns targets;
+    private final EvalTargets targets;
     /** Null while waiting for the next checkpoint. */
     private EvalFolder folder;
 
-    private EvalAbout metadata;
+    private EvalMetadata metadata;
     private SampleTracker tracker;
     private SampleJournal journal;
     private EvalProcess publisher;
@@ -72,8 +72,8 @@ public final class EvalJob extends ProcessPoolJob {
         return Behaviors.setup(context -> {
             try {
                 return EvalFolder.search(request)
-                        .map(task ->
-                                PreparedJob.launch(request, task, checkpoint -> scoring(request, checkpoint, watcher, clock)))
+                        .map(task -> PreparedJob.launch(
+                                request, task, checkpoint -> scoring(request, checkpoint, watcher, clock)))
                         .orElseGet(() -> scoring(request, null, watcher, clock));
             } catch (IOException | RecipeException e) {
                 request.replyTo().tell(new RunUpdate.Failed(0, Futures.message(e)));
@@ -89,16 +89,17 @@ public final class EvalJob extends ProcessPoolJob {
             if (checkpoint != null) {
                 EvalFolder.open(request, checkpoint);
             }
-            EvalTurns targets = EvalTurns.of(request, clock);
+            EvalTargets targets = EvalTargets.of(request, clock);
             return new EvalJob(setup, targets, targets.next());
         });
     }
 
-    private EvalJob(Beginning setup, EvalTurns targets, NextCheckpoint first) {
+    private EvalJob(Setup setup, EvalTargets targets, NextCheckpoint first) {
         super(setup, "evaluator");
         this.targets = targets;
         String model = request.recipe().evaluation().model();
-        Reason startReason = targets.isSeries() ? ReasonCode.EVAL_STARTS_ALL.of(model) : ReasonCode.EVAL_STARTS.of(targets.name());
+        Reason startReason =
+                targets.isSeries() ? ReasonCode.EVAL_STARTS_ALL.of(model) : ReasonCode.EVAL_STARTS.of(targets.name());
         emit("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : startReason);
         findHosts();
         guarded(() -> advance(first));
@@ -120,7 +121,9 @@ public final class EvalJob extends ProcessPoolJob {
             if (folder != null || lastPollNs == 0) {
                 reportWaiting(Reason.NONE);
 
-                request.replyTo().tell(new RunUpdate.Cleaned(earlierSamples, earlierSamples, null, ReasonCode.EVAL_UP_TO_DATE.of()));
+                request.replyTo()
+                        .tell(new RunUpdate.UnitProgress(
+                                earlierSamples, earlierSamples, null, ReasonCode.EVAL_UP_TO_DATE.of()));
             }
             folder = null;
             clearPool();
@@ -128,7 +131,7 @@ public final class EvalJob extends ProcessPoolJob {
             return;
         }
         folder = targets.folder();
-        Optional<EvalAbout> recorded = folder.metadata();
+        Optional<EvalMetadata> recorded = folder.metadata();
         startPool(folder::recipe);
         if (recorded.isPresent()) {
             begin(recorded.get());
@@ -137,7 +140,7 @@ public final class EvalJob extends ProcessPoolJob {
 
     @Override
     ReceiveBuilder<Message> messages() {
-        return super.messages().onMessage(Said.class, this::onOutputLine).onMessage(Over.class, this::onExited);
+        return super.messages().onMessage(OutputLine.class, this::onOutputLine).onMessage(Exited.class, this::onExited);
     }
 
     @Override
@@ -162,7 +165,7 @@ public final class EvalJob extends ProcessPoolJob {
     /**
      * Sets up the journal and tracker from the metadata that the first process reported, possibly before a relaunch.
      */
-    private void begin(EvalAbout first) throws IOException {
+    private void begin(EvalMetadata first) throws IOException {
         metadata = first;
         if (folder.isPublished(first)) {
             finish();
@@ -175,8 +178,8 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     @Override
-    void onReady(One process, String text) throws IOException {
-        EvalAbout reported = EvalAbout.read(text);
+    void onReady(RemoteProcess process, String text) throws IOException {
+        EvalMetadata reported = EvalMetadata.read(text);
         if (metadata == null) {
             folder.saveMetadata(reported);
             begin(reported);
@@ -190,7 +193,7 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     @Override
-    void onAnswered(One process, Answered answer) throws IOException {
+    void onAnswered(RemoteProcess process, Answered answer) throws IOException {
         Optional<String> task = tracker == null ? Optional.empty() : tracker.answered(process.name(), answer.sample());
         if (task.isEmpty()) {
             return;
@@ -211,12 +214,12 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     @Override
-    void assignWork(One process) {
+    void assignWork(RemoteProcess process) {
         tracker.assign(process.name()).ifPresent(slice -> assign(process, slice));
     }
 
     @Override
-    Optional<SampleTracker.Slice> outstanding(One process) {
+    Optional<SampleTracker.Slice> outstanding(RemoteProcess process) {
         return tracker == null ? Optional.empty() : tracker.outstanding(process.name());
     }
 
@@ -226,7 +229,7 @@ public final class EvalJob extends ProcessPoolJob {
     }
 
     @Override
-    void lost(One process) {
+    void lost(RemoteProcess process) {
         if (tracker != null) {
             tracker.lost(process.name());
         }
@@ -235,7 +238,8 @@ public final class EvalJob extends ProcessPoolJob {
     @Override
     void reportProgress() {
         if (tracker != null) {
-            reportProgress(done(), earlierSamples + tracker.total(), tracker.done() + " of " + tracker.total() + " questions");
+            reportProgress(
+                    done(), earlierSamples + tracker.total(), tracker.done() + " of " + tracker.total() + " questions");
         }
     }
 
@@ -261,11 +265,11 @@ public final class EvalJob extends ProcessPoolJob {
                 0,
                 request.confined(),
                 request.dir().resolve("evaluation.log"),
-                line -> self.tell(new Said(line)),
-                exitReason -> self.tell(new Over(exitReason)));
+                line -> self.tell(new OutputLine(line)),
+                exitReason -> self.tell(new Exited(exitReason)));
     }
 
-    private Behavior<Message> onOutputLine(Said output) {
+    private Behavior<Message> onOutputLine(OutputLine output) {
         if (output.line().startsWith(EvalMain.PUBLISHED)) {
             published = output.line().substring(EvalMain.PUBLISHED.length());
         } else if (output.line().startsWith(EvalMain.FAILURE)) {
@@ -274,7 +278,7 @@ public final class EvalJob extends ProcessPoolJob {
         return this;
     }
 
-    private Behavior<Message> onExited(Over exited) {
+    private Behavior<Message> onExited(Exited exited) {
         if (ended()) {
             return this;
         }
@@ -295,7 +299,8 @@ public final class EvalJob extends ProcessPoolJob {
                 .limit(3)
                 .map(task -> task.getKey() + " " + metrics(task.getValue()))
                 .collect(Collectors.joining("; "));
-        earlierSamples += metadata.samples().values().stream().mapToLong(Long::longValue).sum();
+        earlierSamples +=
+                metadata.samples().values().stream().mapToLong(Long::longValue).sum();
         targets.done();
         if (targets.isSeries()) {
             emit("scored", "", targets.name() + ": " + scores);

@@ -133,7 +133,7 @@ public final class EvalMain {
 
     private void answer(OpenEvaluation evaluation) throws IOException {
         send(ABOUT
-                + new EvalAbout(
+                + new EvalMetadata(
                                 evaluation.identity(),
                                 evaluation.deviceFacts(),
                                 evaluation.samples(),
@@ -143,7 +143,10 @@ public final class EvalMain {
             while (true) {
                 Ask request = JSON.readValue(lines.take(), Ask.class);
                 evaluation.compute(
-                        request.task(), request.from(), request.to(), (line, sample) -> send(SAMPLE + sample + " " + line));
+                        request.task(),
+                        request.from(),
+                        request.to(),
+                        (line, sample) -> send(SAMPLE + sample + " " + line));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -168,7 +171,9 @@ public final class EvalMain {
                 evaluation.fewShot(),
                 null,
                 new ModelDevice(
-                        Placement.of(evaluation.device()), run.spec().cluster().threadsPerWorker(), evaluation.precision()),
+                        Placement.of(evaluation.device()),
+                        run.spec().cluster().threadsPerWorker(),
+                        evaluation.precision()),
                 new PromptOptions(
                         evaluation.chat(),
                         evaluation.letters(),

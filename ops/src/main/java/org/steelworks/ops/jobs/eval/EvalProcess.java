@@ -36,7 +36,12 @@ final class EvalProcess {
      * @param onExit receives the exit reason
      */
     static EvalProcess start(
-            EvalMain.Begin begin, int slot, boolean confined, Path log, Consumer<String> onLine, Consumer<String> onExit)
+            EvalMain.Begin begin,
+            int slot,
+            boolean confined,
+            Path log,
+            Consumer<String> onLine,
+            Consumer<String> onExit)
             throws IOException {
         List<String> command = WorkerJvm.command(
                 WorkerJvm.modelHeapMb(),

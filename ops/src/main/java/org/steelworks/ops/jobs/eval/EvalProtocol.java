@@ -35,7 +35,7 @@ public final class EvalProtocol {
         String process();
     }
 
-    /** The process has loaded the model. {@code about} is an {@link EvalAbout} as JSON. */
+    /** The process has loaded the model. {@code about} is an {@link EvalMetadata} as JSON. */
     public record Ready(String process, String about) implements Report {}
 
     /** The result of one sample of the current order. {@code line} is its line in the samples file. */

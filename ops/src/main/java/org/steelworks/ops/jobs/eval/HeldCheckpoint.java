@@ -77,7 +77,8 @@ final class HeldCheckpoint {
         if (folder == null || !Files.isDirectory(folder)) {
             return Optional.empty();
         }
-        boolean hasCheckpoints = !new CheckpointCatalog(new DirectoryStore(folder)).list().isEmpty();
+        boolean hasCheckpoints =
+                !new CheckpointCatalog(new DirectoryStore(folder)).list().isEmpty();
         return hasCheckpoints ? Optional.of(folder) : Optional.empty();
     }
 

@@ -21,7 +21,7 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
 
     sealed interface Message {}
 
-    private record Asked(RunCommand command) implements Message {}
+    private record Request(RunCommand command) implements Message {}
 
     private record Prepared(Behavior<RunCommand> job, Throwable failure) implements Message {}
 
@@ -37,7 +37,7 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
             RunRequest request, ChildTask<R> task, Function<R, Behavior<RunCommand>> jobFactory) {
         Behavior<Message> behavior = Behaviors.setup(context -> new PreparedJob(context, request, task, jobFactory));
         return Behaviors.transformMessages(
-                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
+                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Request::new));
     }
 
     private <R> PreparedJob(
@@ -54,7 +54,7 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onRequest)
+                .onMessage(Request.class, this::onRequest)
                 .onMessage(Prepared.class, this::onPrepared)
                 .onSignal(PostStop.class, stopped -> {
                     tasks.cancel();
@@ -63,7 +63,7 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
                 .build();
     }
 
-    private Behavior<Message> onRequest(Asked message) {
+    private Behavior<Message> onRequest(Request message) {
         if (job != null) {
             job.tell(message.command());
         } else if (RunCommand.isEnd(message.command())) {

@@ -28,7 +28,7 @@ final class ProcessPool {
     private static final long UNFIT_BACKOFF_NS = Duration.ofSeconds(20).toNanos();
 
     /** A process on a host. Its name is never reused. */
-    static final class One {
+    static final class RemoteProcess {
         private final String name;
         private final ActorRef<Order> host;
         private final ActorRef<Report> listener;
@@ -36,7 +36,7 @@ final class ProcessPool {
         private String recipe = "";
         private long lastSentNs;
 
-        private One(String name, ActorRef<Order> host, ActorRef<Report> listener) {
+        private RemoteProcess(String name, ActorRef<Order> host, ActorRef<Report> listener) {
             this.name = name;
             this.host = host;
             this.listener = listener;
@@ -68,7 +68,7 @@ final class ProcessPool {
     private final int maxProcesses;
     private final boolean confined;
     private final Supplier<ActorRef<Report>> listenerFactory;
-    private final Map<String, One> processes = new LinkedHashMap<>();
+    private final Map<String, RemoteProcess> processes = new LinkedHashMap<>();
     private final Map<ActorRef<Order>, String> refusals = new HashMap<>();
     private final Map<ActorRef<Order>, Long> backoffUntilNs = new HashMap<>();
     private Set<ActorRef<Order>> hosts = Set.of();
@@ -81,7 +81,12 @@ final class ProcessPool {
      * @param listenerFactory spawns an actor that receives one process's reports
      * @param confined see {@link Order#confined}
      */
-    ProcessPool(String namePrefix, Supplier<String> recipe, int maxProcesses, Supplier<ActorRef<Report>> listenerFactory, boolean confined) {
+    ProcessPool(
+            String namePrefix,
+            Supplier<String> recipe,
+            int maxProcesses,
+            Supplier<ActorRef<Report>> listenerFactory,
+            boolean confined) {
         this.confined = confined;
         this.names = namePrefix;
         this.recipe = recipe;
@@ -97,33 +102,36 @@ final class ProcessPool {
     }
 
     /** The processes of a node that left the cluster. */
-    List<One> processesOn(ActorRef<Order> host) {
-        return processes.values().stream().filter(process -> process.host.equals(host)).toList();
+    List<RemoteProcess> processesOn(ActorRef<Order> host) {
+        return processes.values().stream()
+                .filter(process -> process.host.equals(host))
+                .toList();
     }
 
     /** Returns the named process, or null if it was removed. */
-    One find(String name) {
+    RemoteProcess find(String name) {
         return processes.get(name);
     }
 
-    Collection<One> all() {
+    Collection<RemoteProcess> all() {
         return List.copyOf(processes.values());
     }
 
-    void ready(One process) {
+    void ready(RemoteProcess process) {
         process.ready = true;
         refusals.remove(process.host);
     }
 
     /** Assigns a slice to a process. */
-    void order(One process, SampleTracker.Slice slice) {
+    void order(RemoteProcess process, SampleTracker.Slice slice) {
         process.lastSentNs = System.nanoTime();
-        process.host.tell(new Order(process.name, "", slice.task(), slice.from(), slice.to(), process.listener, confined));
+        process.host.tell(
+                new Order(process.name, "", slice.task(), slice.from(), slice.to(), process.listener, confined));
     }
 
     /** Periodically resends each process's order, because the order or its answers may have been lost. */
-    void resendOrders(long nowNs, Function<One, Optional<SampleTracker.Slice>> outstanding) {
-        for (One process : processes.values()) {
+    void resendOrders(long nowNs, Function<RemoteProcess, Optional<SampleTracker.Slice>> outstanding) {
+        for (RemoteProcess process : processes.values()) {
             if (nowNs - process.lastSentNs >= RESEND_INTERVAL_NS) {
                 if (process.ready) {
                     outstanding.apply(process).ifPresent(slice -> order(process, slice));
@@ -134,14 +142,14 @@ final class ProcessPool {
         }
     }
 
-    private void start(One process) {
+    private void start(RemoteProcess process) {
         process.lastSentNs = System.nanoTime();
         process.recipe = recipe.get();
         process.host.tell(new Order(process.name, process.recipe, "", 0, 0, process.listener, confined));
     }
 
     /** Whether the recipe has changed since the process started, because a path in it has moved. */
-    boolean outdated(One process) {
+    boolean outdated(RemoteProcess process) {
         return !process.recipe.equals(recipe.get());
     }
 
@@ -153,12 +161,13 @@ final class ProcessPool {
      */
     List<ActorRef<Order>> grow(long nowNs, int slices) {
         List<ActorRef<Order>> usedHosts = new ArrayList<>();
-        long loading = processes.values().stream().filter(process -> !process.ready).count();
+        long loading =
+                processes.values().stream().filter(process -> !process.ready).count();
         for (ActorRef<Order> host : hosts) {
             boolean available = nowNs - backoffUntilNs.getOrDefault(host, nowNs) >= 0
                     && processes.values().stream().noneMatch(process -> !process.ready && process.host.equals(host));
             if (available && processes.size() < maxProcesses && loading < slices) {
-                One process = new One(names + "-" + ++started, host, listenerFactory.get());
+                RemoteProcess process = new RemoteProcess(names + "-" + ++started, host, listenerFactory.get());
                 processes.put(process.name, process);
                 start(process);
                 loading++;
@@ -168,18 +177,18 @@ final class ProcessPool {
         return usedHosts;
     }
 
-    void drop(One process) {
+    void drop(RemoteProcess process) {
         processes.remove(process.name);
     }
 
     /** Removes a process whose node has no free slot, and backs off from that node. */
-    void busy(One process) {
+    void busy(RemoteProcess process) {
         drop(process);
         backoffUntilNs.put(process.host, System.nanoTime() + BUSY_BACKOFF_NS);
     }
 
     /** Removes a process that its node cannot run, and backs off. Returns whether the reason is new for that node. */
-    boolean refused(One process, String reason) {
+    boolean refused(RemoteProcess process, String reason) {
         drop(process);
         backoffUntilNs.put(process.host, System.nanoTime() + UNFIT_BACKOFF_NS);
         return !reason.equals(refusals.put(process.host, reason));

@@ -32,8 +32,8 @@ import org.steelworks.ops.jobs.eval.EvalProtocol.Order;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Ready;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Report;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Why;
-import org.steelworks.ops.jobs.eval.ProcessPool.One;
-import org.steelworks.ops.run.files.CleaningEvents;
+import org.steelworks.ops.jobs.eval.ProcessPool.RemoteProcess;
+import org.steelworks.ops.run.files.JobEventWriter;
 import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunNews;
 
@@ -54,28 +54,28 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     interface Message {}
 
-    private record Asked(RunCommand command) implements Message {}
+    private record Request(RunCommand command) implements Message {}
 
     private record Hosts(Set<ActorRef<Order>> reachable) implements Message {}
 
     private record HostGone(ActorRef<Order> host) implements Message {}
 
-    private record Told(Report report) implements Message {}
+    private record ProcessReport(Report report) implements Message {}
 
-    private record Look() implements Message {}
+    private record Poll() implements Message {}
 
     /** The constructor arguments that all subclasses share. */
-    record Beginning(
+    record Setup(
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
             RunRequest request,
-            CleaningEvents events,
+            JobEventWriter events,
             Consumer<RunNews> watcher,
             Clock clock) {}
 
     /** Creates the job, or throws if it cannot start. */
-    interface Maker {
-        ProcessPoolJob create(Beginning setup) throws IOException;
+    interface Factory {
+        ProcessPoolJob create(Setup setup) throws IOException;
     }
 
     /** An action that does file I/O. */
@@ -86,7 +86,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     final RunRequest request;
     private final String eventPrefix;
     private final Clock clock;
-    private final CleaningEvents events;
+    private final JobEventWriter events;
     private final Consumer<RunNews> eventSink;
     private final Supplier<ActorRef<Report>> listenerFactory;
     private Set<ActorRef<Order>> hosts = Set.of();
@@ -101,12 +101,12 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private boolean ended;
 
     /** Locks the job's folder and creates the job. Reports a failure to the scheduler. */
-    static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock, Maker factory) {
+    static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock, Factory factory) {
         Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            CleaningEvents events = null;
+            JobEventWriter events = null;
             try {
-                events = CleaningEvents.open(request.dir(), request.fence());
-                return factory.create(new Beginning(context, timers, request, events, watcher, clock));
+                events = JobEventWriter.open(request.dir(), request.fence());
+                return factory.create(new Setup(context, timers, request, events, watcher, clock));
             } catch (IOException | RuntimeException e) {
                 context.getLog().debug("job {} cannot start", request.job(), e);
                 if (events != null) {
@@ -117,11 +117,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             }
         }));
         return Behaviors.transformMessages(
-                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
+                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Request::new));
     }
 
     /** @param eventPrefix the prefix of process event types, such as {@code evaluator} */
-    ProcessPoolJob(Beginning setup, String eventPrefix) {
+    ProcessPoolJob(Setup setup, String eventPrefix) {
         super(setup.context());
         ActorContext<Message> context = setup.context();
         this.request = setup.request();
@@ -130,10 +130,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         this.events = setup.events();
         this.eventSink = new RunLog(request.dir(), clock).andThen(events).andThen(setup.watcher());
         this.listenerFactory = () -> context.spawnAnonymous(Behaviors.receiveMessage(report -> {
-            context.getSelf().tell(new Told(report));
+            context.getSelf().tell(new ProcessReport(report));
             return Behaviors.same();
         }));
-        setup.timers().startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
+        setup.timers().startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
     }
 
     /** Subscribes to the list of nodes that can host processes. */
@@ -152,21 +152,21 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     // ---- subclass hooks
 
     /** Called when a process has finished loading. {@code metadata} is the metadata that it reported. */
-    abstract void onReady(One process, String metadata) throws IOException;
+    abstract void onReady(RemoteProcess process, String metadata) throws IOException;
 
-    abstract void onAnswered(One process, Answered answer) throws IOException;
+    abstract void onAnswered(RemoteProcess process, Answered answer) throws IOException;
 
     /** Assigns work to the process if it is idle. */
-    abstract void assignWork(One process);
+    abstract void assignWork(RemoteProcess process);
 
     /** The unfinished part of the process's slice. */
-    abstract Optional<SampleTracker.Slice> outstanding(One process);
+    abstract Optional<SampleTracker.Slice> outstanding(RemoteProcess process);
 
     /** The number of unassigned slices. */
     abstract int unassignedCount();
 
     /** Requeues the unfinished work of a lost process. */
-    abstract void lost(One process);
+    abstract void lost(RemoteProcess process);
 
     /** Called when no node can do the remaining work. */
     abstract void onNoUsableNode(String reason);
@@ -205,7 +205,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         lost = 0;
         poolCount++;
         pool = new ProcessPool(
-                request.job() + "-" + request.fence() + "-" + poolCount, recipe, maxProcesses(), listenerFactory, request.confined());
+                request.job() + "-" + request.fence() + "-" + poolCount,
+                recipe,
+                maxProcesses(),
+                listenerFactory,
+                request.confined());
         pool.hosts(hosts);
     }
 
@@ -220,13 +224,13 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         pool = null;
     }
 
-    final void joined(One process, Reason sentence) {
+    final void joined(RemoteProcess process, Reason sentence) {
         pool.ready(process);
         emit(eventPrefix + "_joined", process.node(), sentence);
         assignWork(process);
     }
 
-    final void assign(One process, SampleTracker.Slice slice) {
+    final void assign(RemoteProcess process, SampleTracker.Slice slice) {
         pool.order(process, slice);
     }
 
@@ -240,7 +244,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return ++lost > MAX_CONSECUTIVE_LOSSES;
     }
 
-    final void refused(One process, String reason) {
+    final void refused(RemoteProcess process, String reason) {
         getContext().stop(process.listener());
         boolean hadWork = outstanding(process).isPresent();
         lost(process);
@@ -261,7 +265,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return pool.refusals();
     }
 
-    private void drop(One process, String reason) {
+    private void drop(RemoteProcess process, String reason) {
         pool.drop(process);
         getContext().stop(process.listener());
         lost(process);
@@ -273,11 +277,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     /** The message handlers, which subclasses may extend. */
     ReceiveBuilder<Message> messages() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onRequest)
+                .onMessage(Request.class, this::onRequest)
                 .onMessage(Hosts.class, this::onHosts)
                 .onMessage(HostGone.class, this::onHostGone)
-                .onMessage(Told.class, this::onReport)
-                .onMessage(Look.class, this::onPoll)
+                .onMessage(ProcessReport.class, this::onReport)
+                .onMessage(Poll.class, this::onPoll)
                 .onSignal(PostStop.class, this::onPostStop);
     }
 
@@ -286,7 +290,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return messages().build();
     }
 
-    private Behavior<Message> onRequest(Asked message) {
+    private Behavior<Message> onRequest(Request message) {
         if (RunCommand.isEnd(message.command()) && !ended) {
             emit("stopped", "", ReasonCode.WORK_STOPPED.of());
             end(new RunUpdate.Stopped(done()), message.command() instanceof RunCommand.Suspend);
@@ -309,9 +313,9 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return this;
     }
 
-    private Behavior<Message> onReport(Told message) {
+    private Behavior<Message> onReport(ProcessReport message) {
         Report report = message.report();
-        One process = pool == null ? null : pool.find(report.process());
+        RemoteProcess process = pool == null ? null : pool.find(report.process());
         if (process == null || ended || closing()) {
             return this;
         }
@@ -327,7 +331,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return this;
     }
 
-    private void onEnded(One process, Ended end) {
+    private void onEnded(RemoteProcess process, Ended end) {
         if (end.why() == Why.BUSY || (end.why() == Why.UNFIT && pool.outdated(process))) {
             pool.busy(process);
             getContext().stop(process.listener());
@@ -343,7 +347,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         }
     }
 
-    private Behavior<Message> onPoll(Look poll) {
+    private Behavior<Message> onPoll(Poll poll) {
         if (ended) {
             return this;
         }
@@ -352,7 +356,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             return this;
         }
         if (!closing()) {
-            pool.all().stream().filter(One::ready).forEach(this::assignWork);
+            pool.all().stream().filter(RemoteProcess::ready).forEach(this::assignWork);
         }
         if (!closing() && !ended && pool != null) {
             long nowNs = System.nanoTime();
@@ -379,10 +383,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     final void reportProgress(long done, long total, String sentence) {
         if (done != reportedDone) {
             reportedDone = done;
-            request.replyTo().tell(new RunUpdate.Cleaned(done, total, null, Reason.NONE));
+            request.replyTo().tell(new RunUpdate.UnitProgress(done, total, null, Reason.NONE));
             if (System.nanoTime() - loggedNs >= LOG_INTERVAL_NS) {
                 loggedNs = System.nanoTime();
-                emit(RunNews.Told.PROGRESS, "", sentence);
+                emit(RunNews.JobNotice.PROGRESS, "", sentence);
             }
         }
     }
@@ -392,7 +396,8 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     final void emit(String type, String node, Reason sentence) {
-        eventSink.accept(new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, node, sentence));
+        eventSink.accept(
+                new RunNews.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, sentence));
     }
 
     // ---- shutdown

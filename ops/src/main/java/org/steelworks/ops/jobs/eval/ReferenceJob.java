@@ -28,7 +28,7 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.jobs.eval.ProcessPool.One;
+import org.steelworks.ops.jobs.eval.ProcessPool.RemoteProcess;
 import org.steelworks.ops.run.files.RunNews;
 import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.finetune.ReferenceScorer;
@@ -82,8 +82,9 @@ public final class ReferenceJob extends ProcessPoolJob {
 
     private static Behavior<RunUpdate> relay(
             RunUpdate update, ActorRef<RunUpdate> scheduler, CompletableFuture<?> result) {
-        if (update instanceof RunUpdate.Cleaned progress) {
-            scheduler.tell(new RunUpdate.Waiting(ReasonCode.SCORING_PAIRS.of(progress.unitsDone(), progress.unitsTotal())));
+        if (update instanceof RunUpdate.UnitProgress progress) {
+            scheduler.tell(
+                    new RunUpdate.Waiting(ReasonCode.SCORING_PAIRS.of(progress.unitsDone(), progress.unitsTotal())));
         } else if (update instanceof RunUpdate.Waiting) {
             scheduler.tell(update);
         } else {
@@ -96,7 +97,7 @@ public final class ReferenceJob extends ProcessPoolJob {
         return Behaviors.same();
     }
 
-    private ReferenceJob(Beginning setup, ReferencePass.Pairs pairs, CompletableFuture<ReferencePass.Scored> result)
+    private ReferenceJob(Setup setup, ReferencePass.Pairs pairs, CompletableFuture<ReferencePass.Scored> result)
             throws IOException {
         super(setup, "scorer");
         this.pairs = pairs;
@@ -125,7 +126,7 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    void onReady(One process, String metadata) throws IOException {
+    void onReady(RemoteProcess process, String metadata) throws IOException {
         Digest128 offered =
                 Digest128.combine(List.of(pairs.digest(), Digest128.of(StandardCharsets.UTF_8.encode(metadata))));
         if (key == null) {
@@ -149,7 +150,7 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    void onAnswered(One process, EvalProtocol.Answered answer) throws IOException {
+    void onAnswered(RemoteProcess process, EvalProtocol.Answered answer) throws IOException {
         if (tracker.answered(process.name(), answer.sample()).isPresent()) {
             scores.put(answer.sample(), key, ReferenceWork.scores(answer.line()));
             progressed();
@@ -172,7 +173,7 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    void assignWork(One process) {
+    void assignWork(RemoteProcess process) {
         tracker.assign(process.name())
                 .ifPresent(slice -> guarded(() -> {
                     tokens.put(process.name(), read(slice));
@@ -191,7 +192,7 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    Optional<SampleTracker.Slice> outstanding(One process) {
+    Optional<SampleTracker.Slice> outstanding(RemoteProcess process) {
         return Optional.ofNullable(tokens.get(process.name())).flatMap(text -> tracker.outstanding(process.name())
                 .map(slice -> new SampleTracker.Slice(text, slice.from(), slice.to())));
     }
@@ -202,7 +203,7 @@ public final class ReferenceJob extends ProcessPoolJob {
     }
 
     @Override
-    void lost(One process) {
+    void lost(RemoteProcess process) {
         if (tokens.remove(process.name()) != null) {
             tracker.lost(process.name());
         }

@@ -44,14 +44,14 @@ record ReferenceWork(String source, String model, ReferenceScorer.Settings setti
     }
 
     /** Loads the model, then serves requests until interrupted. */
-    void answer(VerifyWork.Asks requests, Consumer<String> replies) throws IOException, InterruptedException {
+    void answer(VerifyWork.RequestSource requests, Consumer<String> replies) throws IOException, InterruptedException {
         try (ReferenceScorer scorer = new ReferenceScorer(settings, Path.of(model))) {
             replies.accept(EvalMain.ABOUT + scorer.identity());
             int[] pair = new int[pairBytes / Integer.BYTES];
             while (true) {
                 EvalMain.Ask request = requests.next();
-                IntBuffer tokens =
-                        ByteBuffer.wrap(Base64.getDecoder().decode(request.task())).asIntBuffer();
+                IntBuffer tokens = ByteBuffer.wrap(Base64.getDecoder().decode(request.task()))
+                        .asIntBuffer();
                 for (long number = request.from(); number < request.to(); number++) {
                     tokens.get(tokens.limit() - (int) (request.to() - number) * pair.length, pair);
                     double[] scores = scorer.score(pair, 2);

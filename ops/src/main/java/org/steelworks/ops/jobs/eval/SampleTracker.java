@@ -37,11 +37,16 @@ final class SampleTracker {
      * @param workers the job's maximum number of processes
      * @param isAnswered tests whether a sample is already answered
      */
-    SampleTracker(Map<String, Long> samples, Map<String, Integer> batches, int workers, BiPredicate<String, Long> isAnswered) {
+    SampleTracker(
+            Map<String, Long> samples,
+            Map<String, Integer> batches,
+            int workers,
+            BiPredicate<String, Long> isAnswered) {
         total = samples.values().stream().mapToLong(Long::longValue).sum();
         long share = (total - 1) / (workers < 1 ? TARGET_PROCESSES : Math.min(workers, TARGET_PROCESSES)) + 1;
         samples.forEach((task, count) -> {
-            long size = Math.max(MIN_SLICE_SIZE, Math.min(share, MAX_BATCHES_PER_SLICE * batches.getOrDefault(task, 1)));
+            long size =
+                    Math.max(MIN_SLICE_SIZE, Math.min(share, MAX_BATCHES_PER_SLICE * batches.getOrDefault(task, 1)));
             long from = 0;
             for (long index = 0; index < count; index++) {
                 if (isAnswered.test(task, index)) {

@@ -54,7 +54,8 @@ public final class VerifyFolder {
                         .to()
                 : LedgerReplay.last(run, requested.from(), requested.to() == 0 ? null : requested.to());
         String identity = LedgerReplay.identity(run, requested.from(), to);
-        Path checkpoints = requested.checkpoints() == null ? LedgerReplay.checkpoints(run) : Path.of(requested.checkpoints());
+        Path checkpoints =
+                requested.checkpoints() == null ? LedgerReplay.checkpoints(run) : Path.of(requested.checkpoints());
         HeldCheckpoints held = HeldCheckpoints.hold(checkpoints, to, job);
         String checkpointsValue = held.path() == null
                 ? "null"

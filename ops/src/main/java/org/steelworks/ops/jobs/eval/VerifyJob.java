@@ -18,7 +18,7 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
-import org.steelworks.ops.jobs.eval.ProcessPool.One;
+import org.steelworks.ops.jobs.eval.ProcessPool.RemoteProcess;
 import org.steelworks.ops.run.files.RunNews;
 import org.steelworks.ops.run.replay.ReplayPlan.Part;
 import org.steelworks.ops.run.replay.VerifiedPart;
@@ -57,21 +57,24 @@ public final class VerifyJob extends ProcessPoolJob {
                 }));
     }
 
-    private VerifyJob(Beginning setup, VerifyFolder folder, VerifyTracker tracker) {
+    private VerifyJob(Setup setup, VerifyFolder folder, VerifyTracker tracker) {
         super(setup, "verifier");
         this.folder = folder;
         this.tracker = tracker;
         String steps = "steps " + folder.spec().from() + " to " + folder.spec().to() + " of "
                 + folder.spec().run();
-        emit("started", "", "verifies " + steps + " in " + (tracker.waiting() == 1 ? "1 part" : tracker.waiting() + " parts"));
+        emit(
+                "started",
+                "",
+                "verifies " + steps + " in " + (tracker.waiting() == 1 ? "1 part" : tracker.waiting() + " parts"));
         startPool(folder::recipe);
         findHosts();
         guarded(this::finishIfDecided);
     }
 
     @Override
-    void onReady(One process, String metadata) throws IOException {
-        EvalAbout reported = EvalAbout.read(metadata);
+    void onReady(RemoteProcess process, String metadata) throws IOException {
+        EvalMetadata reported = EvalMetadata.read(metadata);
         if (!reported.identity().equals(folder.identity())) {
             refused(
                     process,
@@ -86,7 +89,7 @@ public final class VerifyJob extends ProcessPoolJob {
     }
 
     /** Rejects a process whose fingerprint matches none of the remaining parts, and returns whether it did. */
-    private boolean rejectIfIncompatible(One process) {
+    private boolean rejectIfIncompatible(RemoteProcess process) {
         Optional<String> mismatch = tracker.incompatibility(fingerprints.get(process.name()));
         mismatch.ifPresent(reason -> {
             fingerprintMismatches.add(reason);
@@ -96,7 +99,7 @@ public final class VerifyJob extends ProcessPoolJob {
     }
 
     @Override
-    void onAnswered(One process, Answered answer) throws IOException {
+    void onAnswered(RemoteProcess process, Answered answer) throws IOException {
         Optional<Part> part = tracker.outstanding(process.name());
         if (part.isEmpty()) {
             return;
@@ -116,15 +119,16 @@ public final class VerifyJob extends ProcessPoolJob {
     }
 
     @Override
-    void assignWork(One process) {
-        tracker.assign(process.name(), fingerprints.get(process.name())).ifPresent(part -> assign(process, slice(part)));
+    void assignWork(RemoteProcess process) {
+        tracker.assign(process.name(), fingerprints.get(process.name()))
+                .ifPresent(part -> assign(process, slice(part)));
         if (tracker.outstanding(process.name()).isEmpty()) {
             rejectIfIncompatible(process);
         }
     }
 
     @Override
-    Optional<SampleTracker.Slice> outstanding(One process) {
+    Optional<SampleTracker.Slice> outstanding(RemoteProcess process) {
         return tracker.outstanding(process.name()).map(VerifyJob::slice);
     }
 
@@ -138,7 +142,7 @@ public final class VerifyJob extends ProcessPoolJob {
     }
 
     @Override
-    void lost(One process) {
+    void lost(RemoteProcess process) {
         tracker.lost(process.name());
         fingerprints.remove(process.name());
     }

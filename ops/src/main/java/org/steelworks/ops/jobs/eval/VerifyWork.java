@@ -20,17 +20,20 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
     private static final long REPORT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Blocks until the next request arrives. */
-    interface Asks {
+    interface RequestSource {
         Ask next() throws IOException, InterruptedException;
     }
 
     /** Reports the run's identity and this machine's fingerprint, then serves requests until interrupted. */
-    static void answer(VerificationSpec spec, Asks requests, Consumer<String> answers)
+    static void answer(VerificationSpec spec, RequestSource requests, Consumer<String> answers)
             throws IOException, InterruptedException {
         VerifyWork work = new VerifyWork(spec, answers);
-        LedgerReplay.Sight inspection = LedgerReplay.inspect(work.run(), work.checkpoints(), spec.from(), spec.to());
+        LedgerReplay.Inspection inspection =
+                LedgerReplay.inspect(work.run(), work.checkpoints(), spec.from(), spec.to());
         answers.accept(EvalMain.ABOUT
-                + new EvalAbout(inspection.identity(), inspection.fingerprint().items(), Map.of(), Map.of()).write());
+                + new EvalMetadata(
+                                inspection.identity(), inspection.fingerprint().items(), Map.of(), Map.of())
+                        .write());
         while (true) {
             work.verify(requests.next());
         }

@@ -28,7 +28,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.platform.child.ChildTasks;
-import org.steelworks.ops.run.files.CleaningEvents;
+import org.steelworks.ops.run.files.JobEventWriter;
 import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunNews;
 
@@ -44,9 +44,9 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
 
     sealed interface Message {}
 
-    private record Asked(RunCommand command) implements Message {}
+    private record Request(RunCommand command) implements Message {}
 
-    private record Look() implements Message {}
+    private record Poll() implements Message {}
 
     private record Resolved(String recipe, Throwable failure) implements Message {}
 
@@ -56,7 +56,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private final RunRequest request;
     private final Clock clock;
 
-    private final CleaningEvents events;
+    private final JobEventWriter events;
     private final Consumer<RunNews> eventSink;
     private final PipelineStages stages;
     private int stage;
@@ -81,7 +81,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
         Behavior<Message> behavior = Behaviors.setup(context -> {
             try {
-                CleaningEvents events = CleaningEvents.open(request.dir(), request.fence());
+                JobEventWriter events = JobEventWriter.open(request.dir(), request.fence());
                 return Behaviors.withTimers(
                         timers -> new PipelineJob(context, timers, request, events, watcher, clock));
             } catch (IOException e) {
@@ -90,14 +90,14 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             }
         });
         return Behaviors.transformMessages(
-                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
+                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Request::new));
     }
 
     private PipelineJob(
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
             RunRequest request,
-            CleaningEvents events,
+            JobEventWriter events,
             Consumer<RunNews> watcher,
             Clock clock) {
         super(context);
@@ -108,22 +108,22 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         this.eventSink = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
         this.stages = new PipelineStages(request.recipe(), request.dir());
         emit("started", request.resume() ? "resumed: finished stages are kept" : stages.count() + " stages");
-        timers.startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
-        context.getSelf().tell(new Look());
+        timers.startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
+        context.getSelf().tell(new Poll());
     }
 
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onRequest)
-                .onMessage(Look.class, this::onPoll)
+                .onMessage(Request.class, this::onRequest)
+                .onMessage(Poll.class, this::onPoll)
                 .onMessage(Resolved.class, this::onResolved)
                 .onMessage(Answered.class, this::onAnswered)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
     }
 
-    private Behavior<Message> onRequest(Asked message) {
+    private Behavior<Message> onRequest(Request message) {
         if (message.command() instanceof RunCommand.Suspend && !ended) {
             // the scheduler suspends and resumes the stage's job separately
             end(new RunUpdate.Stopped(stage));
@@ -133,7 +133,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         return this;
     }
 
-    private Behavior<Message> onPoll(Look poll) {
+    private Behavior<Message> onPoll(Poll poll) {
         if (requestPending || ended) {
             return this;
         }
@@ -183,7 +183,8 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             if (accepted.created()) {
                 emit(
                         "stage",
-                        "stage " + stageLabel() + " begins as job " + accepted.job().id());
+                        "stage " + stageLabel() + " begins as job "
+                                + accepted.job().id());
             }
             job = accepted.job();
             seenActive = true;
@@ -277,7 +278,9 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                 stages.folder(stage).toString(),
                 name,
                 priority,
-                pipelineJob == null || pipelineJob.owner() == null ? null : pipelineJob.owner().ofStages(),
+                pipelineJob == null || pipelineJob.owner() == null
+                        ? null
+                        : pipelineJob.owner().ofStages(),
                 request.inputs() == null ? null : request.inputs().with(request.dir()),
                 replyTo));
     }
@@ -293,7 +296,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             end(new RunUpdate.Finished(stage));
             return;
         }
-        getContext().getSelf().tell(new Look());
+        getContext().getSelf().tell(new Poll());
     }
 
     /** The stage's display label, such as {@code 2 of 3 (sft)}. */
@@ -310,7 +313,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                 stageLabel(), job.id(), job.state().name().toLowerCase(Locale.ROOT) + done);
         if (!sentence.equals(reportedProgress)) {
             reportedProgress = sentence;
-            request.replyTo().tell(new RunUpdate.Cleaned(stage, stages.count(), null, sentence));
+            request.replyTo().tell(new RunUpdate.UnitProgress(stage, stages.count(), null, sentence));
         }
     }
 
@@ -341,7 +344,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     }
 
     private void emit(String type, String sentence) {
-        eventSink.accept(
-                new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, "", Reason.plain(sentence)));
+        eventSink.accept(new RunNews.JobNotice(
+                new RunId(request.job().value()), clock.instant(), type, "", Reason.plain(sentence)));
     }
 }

@@ -119,7 +119,9 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
 
         @Override
         public PrepareReport run(TaskProgress progress) throws IOException {
-            return ReportFile.readIfComplete(out, planDigest).map(ChildSteps::totals).orElse(null);
+            return ReportFile.readIfComplete(out, planDigest)
+                    .map(ChildSteps::totals)
+                    .orElse(null);
         }
     }
 

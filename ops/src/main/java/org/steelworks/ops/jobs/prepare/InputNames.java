@@ -59,6 +59,8 @@ public final class InputNames {
                 .replaceAll("[^A-Za-z0-9._-]+", "-")
                 .replaceFirst("^[^A-Za-z0-9]+", "");
         String name = sanitized.substring(0, Math.min(MAX_NAME_LENGTH, sanitized.length()));
-        return name.isEmpty() || RESERVED_NAMES.contains(name) ? "documents" + (name.isEmpty() ? "" : "-" + name) : name;
+        return name.isEmpty() || RESERVED_NAMES.contains(name)
+                ? "documents" + (name.isEmpty() ? "" : "-" + name)
+                : name;
     }
 }

@@ -51,7 +51,8 @@ final class ForkReplay extends AbstractBehavior<Object> {
             ActorRef<RunUpdate> scheduler) {
         return replay.isEmpty()
                 ? mainCoordinator
-                : Behaviors.<Object>setup(context -> new ForkReplay(context, mainCoordinator, replay, stages, steps, scheduler))
+                : Behaviors.<Object>setup(
+                                context -> new ForkReplay(context, mainCoordinator, replay, stages, steps, scheduler))
                         .narrow();
     }
 
@@ -77,7 +78,8 @@ final class ForkReplay extends AbstractBehavior<Object> {
                         remainingStages.isEmpty()
                                 ? mainCoordinator
                                 : stages.coordinator(
-                                        remainingStages.getFirst(), getContext().getSelf().narrow()),
+                                        remainingStages.getFirst(),
+                                        getContext().getSelf().narrow()),
                         ActorHealth.props());
         getContext().watch(current);
         if (scale != null) {
@@ -104,7 +106,8 @@ final class ForkReplay extends AbstractBehavior<Object> {
     }
 
     private Behavior<Object> onFinished(RunUpdate.Finished finished) {
-        if (remainingStages.isEmpty() || finished.step() < remainingStages.getFirst().lastStep()) {
+        if (remainingStages.isEmpty()
+                || finished.step() < remainingStages.getFirst().lastStep()) {
             // a coordinator that has ended repeats its result to each command
             return this;
         }
@@ -128,10 +131,15 @@ final class ForkReplay extends AbstractBehavior<Object> {
         }
         if (update instanceof RunUpdate.Progress progress) {
             scheduler.tell(new RunUpdate.Progress(
-                    progress.step(), steps, progress.loss(), progress.tokensPerSecond(), progress.generation(), progress.workers()));
+                    progress.step(),
+                    steps,
+                    progress.loss(),
+                    progress.tokensPerSecond(),
+                    progress.generation(),
+                    progress.workers()));
             if (waitReason.isEmpty()) {
-                scheduler.tell(new RunUpdate.Waiting(
-                        ReasonCode.REPLAYING_PARENT.of(progress.step(), remainingStages.getLast().lastStep())));
+                scheduler.tell(new RunUpdate.Waiting(ReasonCode.REPLAYING_PARENT.of(
+                        progress.step(), remainingStages.getLast().lastStep())));
             }
         } else if (update instanceof RunUpdate.Failed failed) {
             scheduler.tell(new RunUpdate.Failed(failed.step(), failed.cause().with(ReasonCode.REPLAY_FAILED.of())));

@@ -35,8 +35,8 @@ final class JobMirror implements Consumer<RunNews> {
         CheckpointSpec spec = request.recipe().training().checkpoint();
         this.request = request;
         this.location = Mirror.of(request.dir(), spec);
-        this.mirror = location.map(target ->
-                new RunMirror(target, () -> new MirrorWriter(target, spec, S3Settings.ofEnvironment(), node, request.fence())));
+        this.mirror = location.map(target -> new RunMirror(
+                target, () -> new MirrorWriter(target, spec, S3Settings.ofEnvironment(), node, request.fence())));
     }
 
     /**

@@ -31,7 +31,7 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
 
     private record Due() implements Command {}
 
-    private record Chosen(ShardTrust.Turn check) implements Command {}
+    private record Chosen(ShardTrust.Check check) implements Command {}
 
     private record Intact() implements Command {}
 
@@ -45,7 +45,7 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
     private final ActorRef<RunFeeder.Intact> answers;
     private final long bytesPerSecond;
     private final long pauseSeconds;
-    private ShardTrust.Turn check;
+    private ShardTrust.Check check;
 
     /**
      * @param bytes the approximate total size of the shards
@@ -98,7 +98,7 @@ final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
         return this;
     }
 
-    private Behavior<Command> onIntact(ShardTrust.Turn finishedCheck) {
+    private Behavior<Command> onIntact(ShardTrust.Check finishedCheck) {
         return ask(trust -> trust.passed(finishedCheck) ? new PassEnded() : new Chosen(trust.next()));
     }
 

@@ -51,8 +51,8 @@ import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.run.curves.RunSinks;
 import org.steelworks.ops.run.curves.StepListener;
 import org.steelworks.ops.run.data.AddedShards;
-import org.steelworks.ops.run.data.AskedWeights;
 import org.steelworks.ops.run.data.DataAnswers;
+import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.data.StoppedRunData;
 import org.steelworks.ops.run.files.Copies;
@@ -80,19 +80,20 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     sealed interface Message {}
 
-    private record Asked(RunCommand command) implements Message {}
+    private record Request(RunCommand command) implements Message {}
 
-    private record Looked(PrepareFolder.Prepared run, ShardRequest shards, DataRecord storedRecord, Throwable failure)
+    private record FolderPrepared(
+            PrepareFolder.Prepared run, ShardRequest shards, DataRecord storedRecord, Throwable failure)
             implements Message {}
 
-    private record Fed(RunFeeder.Report report) implements Message {}
+    private record FeederReport(RunFeeder.Report report) implements Message {}
 
     private record Opened(RunDataState book, List<ReplayStage> replay, Throwable failure) implements Message {}
 
-    private record ShardsFit(Addition addition, Throwable failure) implements Message {}
+    private record ShardsValidated(Addition addition, Throwable failure) implements Message {}
 
     /** The result of storing a data change. {@code feederUpdate} is a message for the feeder, or null. */
-    private record Changed(JobAnswer stored, RunFeeder.Keep feederUpdate, Throwable failure) implements Message {}
+    private record DataChanged(JobAnswer stored, RunFeeder.Keep feederUpdate, Throwable failure) implements Message {}
 
     /**
      * The node's services that a run uses.
@@ -101,7 +102,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
      * @param copies returns the replication state of a run folder
      * @param catchUp fetches a run folder from nodes with a newer copy; blocks
      */
-    public record Surroundings(
+    public record NodeServices(
             RunFeeder.OwnNode feeds,
             Consumer<RunNews> watcher,
             Clock clock,
@@ -112,7 +113,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             Consumer<Path> catchUp) {}
 
     private final RunRequest request;
-    private final Surroundings node;
+    private final NodeServices node;
     private final StashBuffer<Message> stash;
     private final Executor blocking;
     private final JobTasks tasks;
@@ -149,18 +150,19 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
      * @param restoreCheck supplies the access check for a run restored from the job's mirror, or null if the job may use
      *     any file
      */
-    public static Behavior<RunCommand> launch(RunRequest request, Surroundings node, Supplier<InputCheck> restoreCheck) {
-        Behavior<Message> behavior = Behaviors.setup(context ->
-                Behaviors.withStash(STASH_CAPACITY, stash -> new TrainingLauncher(context, stash, request, node, restoreCheck)));
+    public static Behavior<RunCommand> launch(
+            RunRequest request, NodeServices node, Supplier<InputCheck> restoreCheck) {
+        Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withStash(
+                STASH_CAPACITY, stash -> new TrainingLauncher(context, stash, request, node, restoreCheck)));
         return Behaviors.transformMessages(
-                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
+                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Request::new));
     }
 
     private TrainingLauncher(
             ActorContext<Message> context,
             StashBuffer<Message> stash,
             RunRequest request,
-            Surroundings node,
+            NodeServices node,
             Supplier<InputCheck> restoreCheck) {
         super(context);
         this.request = request;
@@ -179,14 +181,14 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     }
 
     /** May be called on any thread. */
-    private CompletionStage<Looked> prepare(ReferencePass.Scored scored) {
+    private CompletionStage<FolderPrepared> prepare(ReferencePass.Scored scored) {
         return tasks.start(
                         new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined(), scored))
                 .thenCompose(prepared -> Futures.supply(blocking, () -> requestShards(prepared)));
     }
 
-    private static Looked preparedOrFailed(Looked prepared, Throwable error) {
-        return error == null ? prepared : new Looked(null, null, null, error);
+    private static FolderPrepared preparedOrFailed(FolderPrepared prepared, Throwable error) {
+        return error == null ? prepared : new FolderPrepared(null, null, null, error);
     }
 
     private Behavior<Message> score(ReferencePass.Pairs pairs) {
@@ -202,9 +204,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     }
 
     /** Reads the data record, and builds the request for the prepared run's shards. */
-    private Looked requestShards(PrepareFolder.Prepared prepared) throws IOException {
+    private FolderPrepared requestShards(PrepareFolder.Prepared prepared) throws IOException {
         DataRecord record = RunDataFile.read(request.dir());
-        return new Looked(prepared, RunDataState.request(run(), prepared.spec(), request.dir(), record), record, null);
+        return new FolderPrepared(
+                prepared, RunDataState.request(run(), prepared.spec(), request.dir(), record), record, null);
     }
 
     private RunId run() {
@@ -214,17 +217,17 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Looked.class, this::onFolderPrepared)
-                .onMessage(Fed.class, this::onFeederReport)
+                .onMessage(FolderPrepared.class, this::onFolderPrepared)
+                .onMessage(FeederReport.class, this::onFeederReport)
                 .onMessage(Opened.class, this::onOpened)
-                .onMessage(Asked.class, this::onRequest)
-                .onMessage(ShardsFit.class, this::onShardsValidated)
-                .onMessage(Changed.class, this::onChanged)
+                .onMessage(Request.class, this::onRequest)
+                .onMessage(ShardsValidated.class, this::onShardsValidated)
+                .onMessage(DataChanged.class, this::onChanged)
                 .onSignal(PostStop.class, stopped -> onPostStop())
                 .build();
     }
 
-    private Behavior<Message> onRequest(Asked received) {
+    private Behavior<Message> onRequest(Request received) {
         if (received.command() instanceof RunCommand.ChangeData change) {
             onChangeData(received, change);
         } else if (coordinator != null) {
@@ -273,7 +276,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
     }
 
-    private void onChangeData(Asked received, RunCommand.ChangeData change) {
+    private void onChangeData(Request received, RunCommand.ChangeData change) {
         if (failure != null) {
             change.replyTo().tell(DataAnswers.refused(failure));
         } else if (coordinator == null || pendingChange != null) {
@@ -289,7 +292,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             try {
                 StoppedRunData.requireChangeableData(spec, "job " + request.job());
             } catch (IOException e) {
-                getContext().getSelf().tell(new Changed(null, null, e));
+                getContext().getSelf().tell(new DataChanged(null, null, e));
                 return;
             }
             if (change instanceof RunCommand.AddData add) {
@@ -305,16 +308,16 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             pendingAddition = AddedShards.added(spec, received.paths(), received.set());
             feeder.tell(new RunFeeder.Offer(pendingAddition));
         } catch (InvalidShard e) {
-            getContext().getSelf().tell(new Changed(null, null, e));
+            getContext().getSelf().tell(new DataChanged(null, null, e));
         }
     }
 
     private void mix(RunCommand.MixData received) {
         try {
-            Map<Integer, Double> weights = AskedWeights.of(spec, received.weights());
+            Map<Integer, Double> weights = RequestedWeights.of(spec, received.weights());
             awaitStored(files.mixData(weights).thenApply(stored -> DataAnswers.mixed(request.job(), stored)), null);
         } catch (InvalidMixture e) {
-            getContext().getSelf().tell(new Changed(null, null, e));
+            getContext().getSelf().tell(new DataChanged(null, null, e));
         }
     }
 
@@ -335,14 +338,14 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             pendingChange.replyTo().tell(ended);
         }
         stash.forEach(message -> {
-            if (message instanceof Asked received && received.command() instanceof RunCommand.ChangeData change) {
+            if (message instanceof Request received && received.command() instanceof RunCommand.ChangeData change) {
                 change.replyTo().tell(ended);
             }
         });
         return this;
     }
 
-    private Behavior<Message> onShardsValidated(ShardsFit validated) {
+    private Behavior<Message> onShardsValidated(ShardsValidated validated) {
         if (validated.failure() != null) {
             return refused(validated.failure());
         }
@@ -355,10 +358,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     /** @param feederUpdate the message for the feeder once the change is stored, or null */
     private void awaitStored(CompletionStage<JobAnswer> stored, RunFeeder.Keep feederUpdate) {
-        getContext().pipeToSelf(stored, (answer, error) -> new Changed(answer, feederUpdate, error));
+        getContext().pipeToSelf(stored, (answer, error) -> new DataChanged(answer, feederUpdate, error));
     }
 
-    private Behavior<Message> onChanged(Changed changed) {
+    private Behavior<Message> onChanged(DataChanged changed) {
         if (changed.failure() != null) {
             return refused(changed.failure());
         }
@@ -383,7 +386,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     // ---- the data
 
-    private Behavior<Message> onFolderPrepared(Looked prepared) {
+    private Behavior<Message> onFolderPrepared(FolderPrepared prepared) {
         if (tasks.isCancellation(prepared.failure())) {
             endUnstarted();
         }
@@ -399,14 +402,14 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         firstArithmetic = prepared.run().arithmetic();
         storedRecord = prepared.storedRecord();
         examples = prepared.run().examples();
-        ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, Fed::new);
-        feeder =
-                getContext().spawn(RunFeeder.create(prepared.shards(), request.fence(), node.feeds(), reports), "feeder");
+        ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, FeederReport::new);
+        feeder = getContext()
+                .spawn(RunFeeder.create(prepared.shards(), request.fence(), node.feeds(), reports), "feeder");
         getContext().watch(feeder);
         return this;
     }
 
-    private Behavior<Message> onFeederReport(Fed message) {
+    private Behavior<Message> onFeederReport(FeederReport message) {
         RunFeeder.Report report = message.report();
         if (ended) {
             return this;
@@ -418,7 +421,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             feed.moved(moved.source());
             if (coordinator != null) {
                 RunFeeder.Source source = moved.source();
-                stopIfDamaged("the feed moved to " + source.node(), shards -> shards.moved(source.node(), source.repaired()));
+                stopIfDamaged(
+                        "the feed moved to " + source.node(), shards -> shards.moved(source.node(), source.repaired()));
                 coordinator.tell(new RunCoordinator.FeedMoved(moved.source().reason()));
             }
         } else if (report instanceof RunFeeder.Damaged damaged) {
@@ -434,7 +438,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         } else if (report instanceof RunFeeder.Failed broken) {
             return onFeedFailed(broken.reason());
         } else if (pendingAddition != null && report instanceof RunFeeder.Offered offered) {
-            getContext().pipeToSelf(Futures.supply(blocking, () -> validateShards(offered)), ShardsFit::new);
+            getContext().pipeToSelf(Futures.supply(blocking, () -> validateShards(offered)), ShardsValidated::new);
         } else if (pendingAddition != null && report instanceof RunFeeder.NotOffered refused) {
             return refused(new InvalidShard(refused.reason()));
         }
@@ -445,8 +449,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private void stopIfDamaged(String description, RunFiles.ShardWork<Reason> record) {
         ActorRef<RunCoordinator.Command> target = coordinator;
         var unused = files.withShards(record)
-                .exceptionally(error -> Reason.plain(
-                        description + "; " + ShardTrust.FILE + " cannot be written: " + Futures.message(Futures.cause(error))))
+                .exceptionally(error -> Reason.plain(description + "; " + ShardTrust.FILE + " cannot be written: "
+                        + Futures.message(Futures.cause(error))))
                 .thenAccept(cause -> {
                     if (!cause.isEmpty()) {
                         target.tell(new RunCoordinator.ShardDamaged(cause));
@@ -457,10 +461,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private void buildDataState(RunFeeder.Ready ready) {
         feed = new MovingFeed(feeder, ready.source());
         ShardListing listing = ready.listing();
-        CompletionStage<RunDataState> opened = tasks.start(
-                        new IdentifyRun(run(), request.recipe(), spec, request.dir(), request.fence(), storedRecord, listing))
-                .thenCompose(digests ->
-                        Futures.supply(blocking, () -> RunDataState.of(spec, request.dir(), storedRecord, listing, digests)));
+        CompletionStage<RunDataState> opened = tasks.start(new IdentifyRun(
+                        run(), request.recipe(), spec, request.dir(), request.fence(), storedRecord, listing))
+                .thenCompose(digests -> Futures.supply(
+                        blocking, () -> RunDataState.of(spec, request.dir(), storedRecord, listing, digests)));
         getContext()
                 .pipeToSelf(
                         opened.thenCompose(this::withReplay),
@@ -532,7 +536,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 node.copies().apply(request.dir()));
         ActorRef<Message> self = getContext().getSelf();
         ActorRef<RunUpdate> updates =
-                mirror.follow(files, getContext(), () -> self.tell(new Asked(new RunCommand.Stop())));
+                mirror.follow(files, getContext(), () -> self.tell(new Request(new RunCommand.Stop())));
         coordinator = getContext()
                 .spawn(
                         ForkReplay.before(
@@ -579,7 +583,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     }
 
     private RunAssignment assignment(RunSpec.Training runSpec, RunFolder folder, int validationBatches) {
-        SaveSchedule saves = SaveSchedule.of(runSpec.checkpoint(), runSpec.train().steps());
+        SaveSchedule saves =
+                SaveSchedule.of(runSpec.checkpoint(), runSpec.train().steps());
         return RunAssignment.of(
                         run(),
                         runSpec,

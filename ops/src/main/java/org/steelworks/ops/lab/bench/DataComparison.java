@@ -60,7 +60,7 @@ public final class DataComparison {
             Tools tools, BenchCorpus corpus, String recipe, Path baselineRecipe, int pairs, Consumer<String> progress) {
         Map<String, DataJob> jobs = new LinkedHashMap<>();
         String documents = InputNames.of(List.of(corpus.file())).get(0) + ".jsonl";
-        DataOutput.Place cleaned = out -> DataOutput.documents(out.resolve(documents));
+        DataOutput.Reader cleaned = out -> DataOutput.documents(out.resolve(documents));
         jobs.put(STEEL, DataJob.steel("0", prepareCommand(tools, corpus, recipe, 1), cleaned));
         if (Runtime.getRuntime().availableProcessors() > 1) {
             jobs.put(STEEL + "_two_threads", DataJob.steel("0,1", prepareCommand(tools, corpus, recipe, 2), cleaned));
@@ -72,12 +72,13 @@ public final class DataComparison {
         }
         if (tools.python != null) {
             List<String> arguments = List.of(corpus.file().toString(), "--recipe", baselineRecipe.toString());
-            DataOutput.Place clean = out -> DataOutput.documents(out.resolve("clean.jsonl"));
+            DataOutput.Reader clean = out -> DataOutput.documents(out.resolve("clean.jsonl"));
             jobs.put(
                     "data_juicer_operators",
                     DataJob.python(tools.python, tools.script, words("prepare", arguments), clean));
             jobs.put(
-                    "data_juicer", DataJob.pythonWithStartup(tools.python, tools.script, words("process", arguments), clean));
+                    "data_juicer",
+                    DataJob.pythonWithStartup(tools.python, tools.script, words("process", arguments), clean));
         }
         return new DataComparison("prepare", corpus, jobs, pairs, progress);
     }
@@ -134,7 +135,7 @@ public final class DataComparison {
     }
 
     /** A task's name, its baseline's name, and the reader for both outputs. */
-    private record Task(String name, String baselineName, DataOutput.Place output) {}
+    private record Task(String name, String baselineName, DataOutput.Reader output) {}
 
     private static DataComparison withTokenizer(
             Task task,
@@ -192,10 +193,13 @@ public final class DataComparison {
         return run.output().differenceFrom(runs.get(STEEL).get(0).output(), STEEL);
     }
 
-    private void describe(ObjectNode node, String name, List<DataJob.Run> jobRuns, Map<String, List<DataJob.Run>> runs) {
+    private void describe(
+            ObjectNode node, String name, List<DataJob.Run> jobRuns, Map<String, List<DataJob.Run>> runs) {
         double megabytes = corpus.bytes() / 1e6;
         Figures.put(node, "mb_per_second", jobRuns, run -> megabytes / run.seconds());
-        node.put("peak_mib", jobRuns.stream().mapToLong(DataJob.Run::peakBytes).max().orElse(0) >> 20);
+        node.put(
+                "peak_mib",
+                jobRuns.stream().mapToLong(DataJob.Run::peakBytes).max().orElse(0) >> 20);
         DataOutput output = jobRuns.get(0).output();
         ObjectNode outputNode = node.putObject("output");
         outputNode.put(output.of(), output.items().size()).put("digest", output.digest());

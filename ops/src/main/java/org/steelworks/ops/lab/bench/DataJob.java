@@ -32,7 +32,7 @@ interface DataJob {
      * @param command the command, in which {@code {out}} stands for the output folder
      * @param output reads that folder
      */
-    static DataJob steel(String cores, List<String> command, DataOutput.Place output) {
+    static DataJob steel(String cores, List<String> command, DataOutput.Reader output) {
         return folder -> {
             List<String> pinnedCommand = new ArrayList<>(List.of("taskset", "-c", cores));
             Path out = folder.resolve("out");
@@ -77,7 +77,7 @@ interface DataJob {
     }
 
     /** Runs the Python script on one core. The time excludes start-up and imports. */
-    static DataJob python(String python, Path script, List<String> arguments, DataOutput.Place output) {
+    static DataJob python(String python, Path script, List<String> arguments, DataOutput.Reader output) {
         return python(python, script, arguments, output, false);
     }
 
@@ -85,12 +85,12 @@ interface DataJob {
      * Runs a program through the Python script on one core. The time includes start-up and imports, as for
      * {@code steel}.
      */
-    static DataJob pythonWithStartup(String python, Path script, List<String> arguments, DataOutput.Place output) {
+    static DataJob pythonWithStartup(String python, Path script, List<String> arguments, DataOutput.Reader output) {
         return python(python, script, arguments, output, true);
     }
 
     private static DataJob python(
-            String python, Path script, List<String> arguments, DataOutput.Place output, boolean includeStartup) {
+            String python, Path script, List<String> arguments, DataOutput.Reader output, boolean includeStartup) {
         return folder -> {
             Path out = Files.createDirectories(folder.resolve("out"));
             List<String> words = new ArrayList<>(List.of("taskset", "-c", "0", python, script.toString()));
@@ -104,7 +104,8 @@ interface DataJob {
                     folder.resolve("python.log"));
             double totalSeconds = (System.nanoTime() - startNs) / 1e9;
             JsonNode result = JSON.readTree(child.lastLine());
-            double seconds = includeStartup ? totalSeconds : result.path("seconds").asDouble();
+            double seconds =
+                    includeStartup ? totalSeconds : result.path("seconds").asDouble();
             return new Run(seconds, child.largestPeak(), output.read(out));
         };
     }

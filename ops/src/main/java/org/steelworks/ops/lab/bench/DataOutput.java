@@ -33,7 +33,7 @@ record DataOutput(String of, List<Digest128> items) {
     }
 
     /** Finds the output in the folder of a run. */
-    interface Place {
+    interface Reader {
         DataOutput read(Path folder) throws IOException;
     }
 
@@ -74,11 +74,11 @@ record DataOutput(String of, List<Digest128> items) {
         return new DataOutput("blocks", blocks.subList(0, filled));
     }
 
-    private interface Putting {
+    private interface Hasher {
         void put(JsonNode value, DigestStream digest);
     }
 
-    private static List<Digest128> lines(Path file, String key, Putting hasher) throws IOException {
+    private static List<Digest128> lines(Path file, String key, Hasher hasher) throws IOException {
         List<Digest128> items = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {

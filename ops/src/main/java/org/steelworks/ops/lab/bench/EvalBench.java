@@ -18,7 +18,7 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.run.PromptOptions;
-import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.ChoiceBenchmark;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.Style;
@@ -62,7 +62,7 @@ public record EvalBench(
         }
         Path model = UntrainedFolder.write(spec, folder);
         Path dataset = Files.createDirectories(folder.resolve("exam"));
-        InventedExam.write(dataset, EXAMPLES, questions, UntrainedFolder.SEED);
+        SyntheticQuestions.write(dataset, EXAMPLES, questions, UntrainedFolder.SEED);
         // Warm up the JIT.
         evaluate(model, dataset);
         PairedRuns<Sample> runs = new PairedRuns<>(sample -> "%.0f ms per question, %.0f ms of CPU time"
@@ -123,7 +123,7 @@ public record EvalBench(
     }
 
     private Sample baselineSample(Path model, Path dataset, Path folder) throws IOException {
-        String subject = ChoiceExam.CMMLU.nameOf(InventedExam.SUBJECT);
+        String subject = ChoiceBenchmark.CMMLU.nameOf(SyntheticQuestions.SUBJECT);
         JsonNode measured = baseline.run(
                 List.of(
                         "--case",

@@ -107,7 +107,8 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
             CompletableFuture.allOf(runs.toArray(CompletableFuture[]::new)).join();
             return runs.get(0).join();
         } catch (CompletionException e) {
-            Throwable cause = firstFailure.get() instanceof CompletionException wrapped ? wrapped.getCause() : firstFailure.get();
+            Throwable cause =
+                    firstFailure.get() instanceof CompletionException wrapped ? wrapped.getCause() : firstFailure.get();
             throw new BenchFailure("a member of the exchange failed: " + cause.getMessage(), cause);
         } finally {
             executor.shutdownNow();

@@ -35,10 +35,12 @@ public final class ExchangeMain {
         try (MediaDriverOwner privateDriver = sharedDriverFolder.isEmpty()
                         ? MediaDriverOwner.start(aeron, "bench", StreamPlan.sharedMemoryBytes(1, inboxes.size(), aeron))
                         : null;
-                ExchangeProbe probe =
-                        new ExchangeProbe(settings, aeron, privateDriver == null ? Path.of(sharedDriverFolder) : privateDriver.driverFolder())) {
-            System.out.println(JSON.writeValueAsString(
-                    probe.run(config.path("warmUp").asInt(), config.path("rounds").asInt())));
+                ExchangeProbe probe = new ExchangeProbe(
+                        settings,
+                        aeron,
+                        privateDriver == null ? Path.of(sharedDriverFolder) : privateDriver.driverFolder())) {
+            System.out.println(JSON.writeValueAsString(probe.run(
+                    config.path("warmUp").asInt(), config.path("rounds").asInt())));
         }
     }
 }

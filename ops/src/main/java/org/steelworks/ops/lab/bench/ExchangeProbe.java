@@ -227,7 +227,8 @@ public final class ExchangeProbe implements AutoCloseable {
             throw new IllegalStateException("reducing failed: " + failure, failure);
         }
         if (System.nanoTime() - deadlineNs > 0) {
-            throw new IllegalStateException("member " + selfIndex + " waited " + ROUND_TIMEOUT_NS / 1_000_000_000L + " s in round "
+            throw new IllegalStateException("member " + selfIndex + " waited " + ROUND_TIMEOUT_NS / 1_000_000_000L
+                    + " s in round "
                     + current + ": " + state(current).reducedCount + " of " + buckets.size() + " buckets are here, "
                     + state(current).prepared + " of " + (members - 1) + " others are done");
         }
@@ -246,8 +247,10 @@ public final class ExchangeProbe implements AutoCloseable {
                         return;
                     }
                     round.reducedCount++;
-                    others().forEach(m ->
-                            send(m, FrameKey.reduced(RUN_TAG, GENERATION, number, selfIndex, bucket), reduced.bytes(bucket)));
+                    others().forEach(m -> send(
+                            m,
+                            FrameKey.reduced(RUN_TAG, GENERATION, number, selfIndex, bucket),
+                            reduced.bytes(bucket)));
                 }));
     }
 

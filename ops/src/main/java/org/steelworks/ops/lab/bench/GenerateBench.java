@@ -116,7 +116,8 @@ public record GenerateBench(
         CountDownLatch ended = new CountDownLatch(sequences);
         Generator.Request request = new Generator.Request(newTokens, Sampling.GREEDY, Set.of());
         long startNs = System.nanoTime();
-        try (SharedGenerator shared = loaded.share(new SharedGenerator.Limits(sequences, sequences, Long.MAX_VALUE, 0))) {
+        try (SharedGenerator shared =
+                loaded.share(new SharedGenerator.Limits(sequences, sequences, Long.MAX_VALUE, 0))) {
             for (int sequence = 0; sequence < sequences; sequence++) {
                 int[] prompt =
                         random.ints(model.sequence(), 0, model.vocabulary()).toArray();

@@ -29,7 +29,8 @@ record Median(double value, double min, double max) {
     /** Summarises the pairwise ratios of a figure between two lists of samples. */
     static <S> Median ofRatios(List<S> numerators, List<S> denominators, ToDoubleFunction<S> figure) {
         return of(IntStream.range(0, numerators.size())
-                .mapToObj(pair -> figure.applyAsDouble(numerators.get(pair)) / figure.applyAsDouble(denominators.get(pair)))
+                .mapToObj(pair ->
+                        figure.applyAsDouble(numerators.get(pair)) / figure.applyAsDouble(denominators.get(pair)))
                 .toList());
     }
 }

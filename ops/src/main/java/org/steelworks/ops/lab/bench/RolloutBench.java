@@ -87,7 +87,9 @@ public record RolloutBench(
         ObjectNode report = JsonNodeFactory.instance.objectNode();
         report.put("bench", "rollout").put("threads", threads).put("pairs", pairs);
         report.put("parameters", ParameterTable.of(spec).elements());
-        report.put("completions", completions).put("prompt_tokens", PROMPT_TOKENS).put("new_tokens", newTokens);
+        report.put("completions", completions)
+                .put("prompt_tokens", PROMPT_TOKENS)
+                .put("new_tokens", newTokens);
         put(report.putObject("steel"), ours);
         theirs.forEach((name, samples) -> {
             ObjectNode contender = report.withObject("/baselines").putObject(name);
@@ -121,7 +123,8 @@ public record RolloutBench(
     private void generateGroup(LanguageModel loaded) {
         int[] prompt = new int[PROMPT_TOKENS];
         Arrays.setAll(prompt, i -> i);
-        try (SharedGenerator shared = loaded.share(new SharedGenerator.Limits(completions, completions, Long.MAX_VALUE, 0))) {
+        try (SharedGenerator shared =
+                loaded.share(new SharedGenerator.Limits(completions, completions, Long.MAX_VALUE, 0))) {
             CountDownLatch ended = new CountDownLatch(completions);
             for (int completion = 0; completion < completions; completion++) {
                 Sampling sampling = new Sampling(1, 0, 1, 1, completion);

@@ -33,7 +33,8 @@ public record ServeBench(
     public ServeBench {
         int longest = Math.max(QUESTION_TOKENS + 2, PROMPT_TOKENS + newTokens);
         if (newTokens < 2 || longest > spec.maxPositions()) {
-            throw new BenchFailure("--new-tokens " + newTokens + ": give 2 to " + (spec.maxPositions() - PROMPT_TOKENS));
+            throw new BenchFailure(
+                    "--new-tokens " + newTokens + ": give 2 to " + (spec.maxPositions() - PROMPT_TOKENS));
         }
     }
 
@@ -44,14 +45,14 @@ public record ServeBench(
      * @param single the measurement with one client
      * @param concurrent the measurement with eight clients
      */
-    private record Sample(double firstTokenSeconds, Answers single, Answers concurrent) {}
+    private record Sample(double firstTokenSeconds, BatchTiming single, BatchTiming concurrent) {}
 
     /**
      * The measurement of a batch of concurrent completions.
      *
      * @param cpuSeconds the CPU time in seconds, which is less sensitive to other load than wall time
      */
-    private record Answers(int tokens, double seconds, double cpuSeconds) {
+    private record BatchTiming(int tokens, double seconds, double cpuSeconds) {
         private double rate() {
             return tokens / seconds;
         }
@@ -84,12 +85,15 @@ public record ServeBench(
                             .formatted(1e3 * sample.firstTokenSeconds, sample.single.rate(), sample.concurrent.rate()));
             ours = runs.add(
                     "steel",
-                    () -> new Sample(single.timeCompletions(1, PROMPT_TOKENS, 1), timing(singleSlotServer, single, 1), timing(multiSlotServer, concurrent, CONCURRENT_CLIENTS)));
+                    () -> new Sample(
+                            single.timeCompletions(1, PROMPT_TOKENS, 1),
+                            timing(singleSlotServer, single, 1),
+                            timing(multiSlotServer, concurrent, CONCURRENT_CLIENTS)));
             for (String contender : availableBaselines) {
                 theirs.put(contender, runs.add(contender, () -> baselineSample(contender, model, folder)));
             }
-            laterLetters =
-                    runs.add("steel", () -> laterLetter(single), "scores a cached prompt in %.2f of the time"::formatted);
+            laterLetters = runs.add(
+                    "steel", () -> laterLetter(single), "scores a cached prompt in %.2f of the time"::formatted);
             runs.run(pairs, progress);
         }
         ObjectNode report = JsonNodeFactory.instance.objectNode();
@@ -112,10 +116,10 @@ public record ServeBench(
         return new ServeClient(server.url(), spec.vocabSize(), UntrainedFolder.END_TOKENS, seed);
     }
 
-    private Answers timing(ServerProcess server, ServeClient client, int sequences) {
+    private BatchTiming timing(ServerProcess server, ServeClient client, int sequences) {
         double before = server.cpuSeconds();
         double seconds = client.timeCompletions(sequences, PROMPT_TOKENS, newTokens);
-        return new Answers(sequences * newTokens, seconds, server.cpuSeconds() - before);
+        return new BatchTiming(sequences * newTokens, seconds, server.cpuSeconds() - before);
     }
 
     /** Measures prefix caching: the mean time to score a question's later answer letters, relative to the first. */
@@ -133,13 +137,14 @@ public record ServeBench(
     }
 
     private Sample baselineSample(String program, Path model, Path folder) throws IOException {
-        JsonNode seconds = baseline.generate(program, model, threads, PROMPT_TOKENS, newTokens, List.of(1, CONCURRENT_CLIENTS), folder);
+        JsonNode seconds = baseline.generate(
+                program, model, threads, PROMPT_TOKENS, newTokens, List.of(1, CONCURRENT_CLIENTS), folder);
         return new Sample(seconds.at("/1/first").asDouble(), timing(seconds, 1), timing(seconds, CONCURRENT_CLIENTS));
     }
 
-    private Answers timing(JsonNode seconds, int sequences) {
+    private BatchTiming timing(JsonNode seconds, int sequences) {
         JsonNode measured = seconds.path(Integer.toString(sequences));
-        return new Answers(
+        return new BatchTiming(
                 sequences * newTokens,
                 measured.path("all").asDouble(),
                 measured.path("processor").asDouble());
@@ -153,16 +158,16 @@ public record ServeBench(
 
     /** Writes the rate and CPU-time ratios. In both, a value above 1 favours Steelworks. */
     private static void ratios(
-            ObjectNode node, List<Sample> ours, List<Sample> theirs, Function<Sample, Answers> selector) {
+            ObjectNode node, List<Sample> ours, List<Sample> theirs, Function<Sample, BatchTiming> selector) {
         Figures.put(node, "ratio", Median.ofRatios(ours, theirs, sample -> selector.apply(sample)
                 .rate()));
         Figures.put(node, "processor_ratio", Median.ofRatios(theirs, ours, sample -> selector.apply(sample)
                 .cpuMsPerToken()));
     }
 
-    private static void put(ObjectNode node, String name, List<Answers> timings) {
+    private static void put(ObjectNode node, String name, List<BatchTiming> timings) {
         ObjectNode section = node.putObject(name);
-        Figures.put(section, "tokens_per_second", timings, Answers::rate);
-        Figures.put(section, "processor_ms_per_token", timings, Answers::cpuMsPerToken);
+        Figures.put(section, "tokens_per_second", timings, BatchTiming::rate);
+        Figures.put(section, "processor_ms_per_token", timings, BatchTiming::cpuMsPerToken);
     }
 }

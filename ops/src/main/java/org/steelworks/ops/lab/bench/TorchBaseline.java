@@ -86,7 +86,13 @@ public record TorchBaseline(String python, Path script) {
      * tokens, keyed by batch size.
      */
     JsonNode generate(
-            String program, Path model, int threads, int promptTokens, int newTokens, List<Integer> batchSizes, Path folder)
+            String program,
+            Path model,
+            int threads,
+            int promptTokens,
+            int newTokens,
+            List<Integer> batchSizes,
+            Path folder)
             throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", program, "--model", model.toString()));
         arguments.addAll(List.of(

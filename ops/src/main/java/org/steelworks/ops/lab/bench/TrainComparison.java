@@ -100,7 +100,9 @@ public final class TrainComparison {
             steel.put("share_of_gemm", Figures.round(flops * speed.value() / 1e9 / roofline));
         }
         theirs.forEach((variant, measured) -> report.withObject("/baselines")
-                .set(variant.key(), baselineReport(measured, steel.path("peak_mib").asDouble())));
+                .set(
+                        variant.key(),
+                        baselineReport(measured, steel.path("peak_mib").asDouble())));
         return report;
     }
 

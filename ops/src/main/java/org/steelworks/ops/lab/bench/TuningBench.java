@@ -105,7 +105,8 @@ public record TuningBench(
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < EXAMPLES * (steps + 1); i++) {
             lines.append("{\"instruction\": \"").append(i).append("\", \"output\": \"");
-            random.ints(random.nextInt(ROW_TOKENS / 16, ROW_TOKENS * 7 / 16), 0, 10).forEach(lines::append);
+            random.ints(random.nextInt(ROW_TOKENS / 16, ROW_TOKENS * 7 / 16), 0, 10)
+                    .forEach(lines::append);
             lines.append("\"}\n");
         }
         Files.writeString(folder.resolve("examples.jsonl"), lines);

@@ -28,7 +28,8 @@ final class UntrainedFolder {
     static Path write(ModelSpec spec, Path folder) throws IOException {
         Path tokenizer = Files.createDirectories(folder.resolve("tokenizer"));
         for (String file : List.of("tokenizer.json", "tokenizer_config.json")) {
-            Files.write(tokenizer.resolve(file), Resources.bytes(UntrainedFolder.class, "/quickstart/tokenizer/" + file));
+            Files.write(
+                    tokenizer.resolve(file), Resources.bytes(UntrainedFolder.class, "/quickstart/tokenizer/" + file));
         }
         ModelCard card = new ModelCard("A model to measure with", List.of("no text at all"), List.of());
         ModelExport.Settings settings =

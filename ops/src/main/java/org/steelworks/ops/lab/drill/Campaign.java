@@ -43,7 +43,7 @@ public final class Campaign {
         void start() throws IOException;
     }
 
-    private record Undo(double atSeconds, int machine, Damage.Act act) {}
+    private record Undo(double atSeconds, int machine, InjectedFault.Act act) {}
 
     private record Waiting(Fault planned, double untilSeconds) {}
 
@@ -51,7 +51,7 @@ public final class Campaign {
      * An injected fault that awaits recovery. {@code generation} is the one that it hit, or -1 if it does not change
      * the membership.
      */
-    private record Open(Observed begun, long generation) {}
+    private record PendingRecovery(FaultOutcome begun, long generation) {}
 
     private final LabCluster lab;
     private final Database database;
@@ -67,8 +67,8 @@ public final class Campaign {
     private final TreeSet<Integer> downMachines = new TreeSet<>();
 
     private final List<Waiting> waiting = new ArrayList<>();
-    private final List<Open> recovering = new ArrayList<>();
-    private final List<Observed> observed = new ArrayList<>();
+    private final List<PendingRecovery> recovering = new ArrayList<>();
+    private final List<FaultOutcome> observed = new ArrayList<>();
 
     /** Creates a campaign for a cluster with one control node. */
     public Campaign(LabCluster lab, StepClock steps, Scale scale, Consumer<String> progress) {
@@ -93,7 +93,7 @@ public final class Campaign {
      * Injects each fault at its planned time or as soon as possible afterwards, and undoes it later. Then waits up to
      * {@code timeoutSeconds} for the run to recover from all of them.
      */
-    public List<Observed> run(List<Fault> plan, double timeoutSeconds) throws IOException, InterruptedException {
+    public List<FaultOutcome> run(List<Fault> plan, double timeoutSeconds) throws IOException, InterruptedException {
         double from = now();
         for (Fault fault : plan) {
             watch(from + fault.atSeconds());
@@ -107,8 +107,8 @@ public final class Campaign {
             watch(now() + POLL_MS / 1e3);
         }
         recovering.forEach(entry -> observed.add(entry.begun));
-        observed.sort(Comparator.comparingDouble(Observed::beganSeconds));
-        List<Observed> results = List.copyOf(observed);
+        observed.sort(Comparator.comparingDouble(FaultOutcome::beganSeconds));
+        List<FaultOutcome> results = List.copyOf(observed);
         recovering.clear();
         observed.clear();
         return results;
@@ -173,12 +173,12 @@ public final class Campaign {
 
     private void collectRecoveries() {
         recovering.removeIf(entry -> {
-            Observed begun = entry.begun;
+            FaultOutcome begun = entry.begun;
             double after = nextStep(entry) - begun.beganSeconds();
             if (Double.isNaN(after)) {
                 return false;
             }
-            Observed done = new Observed(begun.fault(), begun.beganSeconds(), begun.step(), after, "");
+            FaultOutcome done = new FaultOutcome(begun.fault(), begun.beganSeconds(), begun.step(), after, "");
             observed.add(done);
             progress.accept(line(done));
             return true;
@@ -186,7 +186,7 @@ public final class Campaign {
     }
 
     /** Returns the time at which training resumed after a fault, or NaN if it has not yet. */
-    private double nextStep(Open entry) {
+    private double nextStep(PendingRecovery entry) {
         if (entry.generation < 0) {
             return steps.last() > entry.begun.step() ? now() : Double.NaN;
         }
@@ -198,9 +198,10 @@ public final class Campaign {
         return steps.generation() > entry.generation ? now() : Double.NaN;
     }
 
-    static String line(Observed entry) {
-        String where =
-                entry.fault().machine() == 0 ? "" : " of machine " + entry.fault().machine();
+    static String line(FaultOutcome entry) {
+        String where = entry.fault().machine() == 0
+                ? ""
+                : " of machine " + entry.fault().machine();
         return String.format(
                 Locale.ROOT,
                 "%6.1f s  step %d  %s%s: %s",
@@ -221,14 +222,15 @@ public final class Campaign {
     private boolean tryInject(Fault planned, boolean late) throws IOException {
         Fault fault = planned.kind() == FaultKind.KILL_CONTROL ? planned.onMachine(lab.leader()) : planned;
         steps.poll(now());
-        Observed begun = new Observed(fault, now(), steps.last(), Double.NaN, "");
+        FaultOutcome begun = new FaultOutcome(fault, now(), steps.last(), Double.NaN, "");
         String skipReason = skipReason(fault);
         if (skipReason.isEmpty()) {
             skipReason = act(fault);
         }
         if (!skipReason.isEmpty()) {
             if (late) {
-                Observed skipped = new Observed(fault, begun.beganSeconds(), begun.step(), Double.NaN, skipReason);
+                FaultOutcome skipped =
+                        new FaultOutcome(fault, begun.beganSeconds(), begun.step(), Double.NaN, skipReason);
                 observed.add(skipped);
                 progress.accept(line(skipped));
             }
@@ -238,7 +240,7 @@ public final class Campaign {
             faultedMachines.add(fault.machine());
         }
         // A slow machine remains a member.
-        recovering.add(new Open(begun, keepsMembership(fault.kind()) ? -1 : steps.generation()));
+        recovering.add(new PendingRecovery(begun, keepsMembership(fault.kind()) ? -1 : steps.generation()));
         return true;
     }
 
@@ -280,7 +282,8 @@ public final class Campaign {
                     workers.get(0).destroyForcibly();
                 } else {
                     Signals.send("STOP", workers.get(0).pid());
-                    scheduleUndo(fault, () -> Signals.send("CONT", workers.get(0).pid()));
+                    scheduleUndo(
+                            fault, () -> Signals.send("CONT", workers.get(0).pid()));
                 }
             }
             case KILL_MACHINE -> {
@@ -310,7 +313,7 @@ public final class Campaign {
         return "";
     }
 
-    private void scheduleUndo(Fault fault, Damage.Act act) {
+    private void scheduleUndo(Fault fault, InjectedFault.Act act) {
         if (takesMachine(fault.kind())) {
             downMachines.add(fault.machine());
         }

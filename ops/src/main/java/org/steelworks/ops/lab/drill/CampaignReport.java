@@ -23,9 +23,9 @@ public record CampaignReport(
         long seed,
         double meanSeconds,
         long steps,
-        List<Observed> faults,
+        List<FaultOutcome> faults,
         TimeBudget time,
-        Map<ProcessorUse, Double> cpuSeconds,
+        Map<CpuCategory, Double> cpuSeconds,
         String hash,
         String referenceHash,
         boolean sameLedger) {
@@ -55,9 +55,10 @@ public record CampaignReport(
         root.put("same_ledger", sameLedger).put("exact", exact());
         put(root.putObject("recovery_seconds"), Recoveries.of(faults));
         ObjectNode kinds = root.putObject("recovery_seconds_by_kind");
-        Recoveries.byKind(faults).forEach(entry -> put(kinds.putObject(entry.kind().key()), entry.recoveries()));
+        Recoveries.byKind(faults)
+                .forEach(entry -> put(kinds.putObject(entry.kind().key()), entry.recoveries()));
         ArrayNode list = root.putArray("faults");
-        for (Observed entry : faults) {
+        for (FaultOutcome entry : faults) {
             ObjectNode node = list.addObject().put("at", round(entry.beganSeconds()));
             node.put("kind", entry.fault().kind().key())
                     .put("machine", entry.fault().machine());
@@ -119,7 +120,7 @@ public record CampaignReport(
         out.append("</table>");
         out.append("<h2>Faults</h2><table><tr><th class=n>at<th>fault<th class=n>machine<th class=n>step"
                 + "<th class=n>next step after<th class=n>promised<th>");
-        for (Observed entry : faults) {
+        for (FaultOutcome entry : faults) {
             out.append(format(
                     "<tr><td class=n>%.1f s<td>%s%s<td class=n>%s<td class=n>%d",
                     entry.beganSeconds(),
@@ -132,7 +133,9 @@ public record CampaignReport(
             out.append(
                     Double.isNaN(entry.recoverySeconds())
                             ? "<td class=n>–"
-                            : format("<td class='n %s'>%.2f s", entry.metPromise() ? "good" : "bad", entry.recoverySeconds()));
+                            : format(
+                                    "<td class='n %s'>%.2f s",
+                                    entry.metPromise() ? "good" : "bad", entry.recoverySeconds()));
             out.append(format("<td class=n>%.0f s<td>%s", entry.fault().kind().promisedSeconds(), entry.note()));
         }
         return out.append("</table></html>\n").toString();

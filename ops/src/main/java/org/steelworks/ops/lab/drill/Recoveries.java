@@ -11,15 +11,15 @@ import java.util.List;
  * @param p99 the 99th percentile in seconds
  */
 public record Recoveries(int count, double median, double p99) {
-    static Recoveries of(List<Observed> faults) {
+    static Recoveries of(List<FaultOutcome> faults) {
         List<Double> seconds = seconds(faults);
         return new Recoveries(seconds.size(), quantile(seconds, 0.5), quantile(seconds, 0.99));
     }
 
     /** Returns the observed recovery times in ascending order. */
-    static List<Double> seconds(List<Observed> faults) {
+    static List<Double> seconds(List<FaultOutcome> faults) {
         return faults.stream()
-                .map(Observed::recoverySeconds)
+                .map(FaultOutcome::recoverySeconds)
                 .filter(entry -> !entry.isNaN())
                 .sorted()
                 .toList();
@@ -35,7 +35,7 @@ public record Recoveries(int count, double median, double p99) {
     public record OfKind(FaultKind kind, Recoveries recoveries) {}
 
     /** Returns the statistics of each kind with at least one observed recovery. */
-    public static List<OfKind> byKind(List<Observed> faults) {
+    public static List<OfKind> byKind(List<FaultOutcome> faults) {
         return Arrays.stream(FaultKind.values())
                 .map(kind -> new OfKind(
                         kind,

@@ -19,10 +19,10 @@ public final class StepClock {
      * @param seconds its duration according to the metrics
      * @param atSeconds when its line was first read
      */
-    public record Seen(long step, long generation, int workers, double seconds, double atSeconds) {}
+    public record ObservedStep(long step, long generation, int workers, double seconds, double atSeconds) {}
 
     private final List<MetricsTail> all;
-    private final List<Seen> steps = new ArrayList<>();
+    private final List<ObservedStep> steps = new ArrayList<>();
     private long last;
 
     /** @param runs the run folder and its replicas, which need not exist yet */
@@ -35,7 +35,8 @@ public final class StepClock {
     /** Reads new metrics lines. A step that is recomputed after a rollback counts only once. */
     public void poll(double nowSeconds) throws IOException {
         for (MetricsTail metrics : all) {
-            metrics.readLines(() -> {}, (bytes, from, length) -> addLine(JSON.readTree(bytes, from, length), nowSeconds));
+            metrics.readLines(
+                    () -> {}, (bytes, from, length) -> addLine(JSON.readTree(bytes, from, length), nowSeconds));
         }
     }
 
@@ -43,7 +44,7 @@ public final class StepClock {
         long step = line.path("step").asLong();
         if (step > last) {
             last = step;
-            steps.add(new Seen(
+            steps.add(new ObservedStep(
                     step,
                     line.path("generation").asLong(),
                     line.path("workers").asInt(),
@@ -66,7 +67,7 @@ public final class StepClock {
     public double newestOf(long generation) {
         return steps.stream()
                 .filter(step -> step.generation() == generation)
-                .mapToDouble(Seen::atSeconds)
+                .mapToDouble(ObservedStep::atSeconds)
                 .max()
                 .orElse(Double.NaN);
     }
@@ -74,7 +75,7 @@ public final class StepClock {
     /** When the first step after a moment was seen; NaN while there is none. */
     public double firstAfter(double seconds) {
         return steps.stream()
-                .mapToDouble(Seen::atSeconds)
+                .mapToDouble(ObservedStep::atSeconds)
                 .filter(at -> at > seconds)
                 .findFirst()
                 .orElse(Double.NaN);
@@ -86,11 +87,13 @@ public final class StepClock {
      */
     int steadyAfter(long step, int workers) {
         return (int) steps.stream()
-                .filter(observed -> observed.step() > step && observed.generation() == generation() && observed.workers() == workers)
+                .filter(observed -> observed.step() > step
+                        && observed.generation() == generation()
+                        && observed.workers() == workers)
                 .count();
     }
 
-    public List<Seen> steps() {
+    public List<ObservedStep> steps() {
         return List.copyOf(steps);
     }
 }

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.steelworks.ops.lab.drill.StepClock.Seen;
+import org.steelworks.ops.lab.drill.StepClock.ObservedStep;
 
 /**
  * A breakdown of a campaign's wall time, in seconds.
@@ -33,12 +33,19 @@ public record TimeBudget(double useful, double slower, double stalled) {
      * @param faults the campaign's faults; skipped ones are ignored
      */
     public static TimeBudget of(
-            List<Seen> steps, double warmSeconds, double fromSeconds, double toSeconds, List<Observed> faults) {
-        Map<Integer, List<Seen>> undisturbed = byWorkers(undisturbed(between(steps, warmSeconds, toSeconds), faults));
+            List<ObservedStep> steps,
+            double warmSeconds,
+            double fromSeconds,
+            double toSeconds,
+            List<FaultOutcome> faults) {
+        Map<Integer, List<ObservedStep>> undisturbed =
+                byWorkers(undisturbed(between(steps, warmSeconds, toSeconds), faults));
         double useful = 0;
         double slower = 0;
-        for (List<Seen> group : byWorkers(between(steps, fromSeconds, toSeconds)).values()) {
-            double referenceSeconds = referenceSeconds(undisturbed.getOrDefault(group.get(0).workers(), List.of()), group);
+        for (List<ObservedStep> group :
+                byWorkers(between(steps, fromSeconds, toSeconds)).values()) {
+            double referenceSeconds =
+                    referenceSeconds(undisturbed.getOrDefault(group.get(0).workers(), List.of()), group);
             useful += referenceSeconds * group.size();
             slower += group.stream()
                     .filter(step -> step.seconds() > 0)
@@ -61,20 +68,20 @@ public record TimeBudget(double useful, double slower, double stalled) {
         return useful / seconds();
     }
 
-    private static List<Seen> between(List<Seen> steps, double fromSeconds, double toSeconds) {
+    private static List<ObservedStep> between(List<ObservedStep> steps, double fromSeconds, double toSeconds) {
         return steps.stream()
                 .filter(step -> step.atSeconds() > fromSeconds && step.atSeconds() <= toSeconds)
                 .toList();
     }
 
-    private static Map<Integer, List<Seen>> byWorkers(List<Seen> steps) {
-        return steps.stream().collect(Collectors.groupingBy(Seen::workers));
+    private static Map<Integer, List<ObservedStep>> byWorkers(List<ObservedStep> steps) {
+        return steps.stream().collect(Collectors.groupingBy(ObservedStep::workers));
     }
 
-    private static List<Seen> undisturbed(List<Seen> steps, List<Observed> faults) {
-        List<Seen> undisturbed = new ArrayList<>();
+    private static List<ObservedStep> undisturbed(List<ObservedStep> steps, List<FaultOutcome> faults) {
+        List<ObservedStep> undisturbed = new ArrayList<>();
         for (int i = COLD_STEPS; i < steps.size(); i++) {
-            Seen step = steps.get(i);
+            ObservedStep step = steps.get(i);
             boolean warm = steps.get(i - COLD_STEPS).generation() == step.generation();
             if (warm && step.seconds() > 0 && faults.stream().noneMatch(fault -> disturbs(fault, step))) {
                 undisturbed.add(step);
@@ -83,7 +90,7 @@ public record TimeBudget(double useful, double slower, double stalled) {
         return undisturbed;
     }
 
-    private static boolean disturbs(Observed fault, Seen step) {
+    private static boolean disturbs(FaultOutcome fault, ObservedStep step) {
         return fault.note().isEmpty()
                 && fault.beganSeconds() <= step.atSeconds()
                 && fault.beganSeconds() + DISTURBED_SECONDS > step.atSeconds() - step.seconds();
@@ -93,9 +100,12 @@ public record TimeBudget(double useful, double slower, double stalled) {
      * Returns the mean duration of undisturbed steps. With too few of them, it uses the median of all steps, which
      * overestimates useful time.
      */
-    private static double referenceSeconds(List<Seen> undisturbed, List<Seen> all) {
+    private static double referenceSeconds(List<ObservedStep> undisturbed, List<ObservedStep> all) {
         return undisturbed.size() >= MIN_UNDISTURBED_STEPS
-                ? undisturbed.stream().mapToDouble(Seen::seconds).average().orElseThrow()
-                : all.stream().mapToDouble(Seen::seconds).sorted().toArray()[all.size() / 2];
+                ? undisturbed.stream()
+                        .mapToDouble(ObservedStep::seconds)
+                        .average()
+                        .orElseThrow()
+                : all.stream().mapToDouble(ObservedStep::seconds).sorted().toArray()[all.size() / 2];
     }
 }

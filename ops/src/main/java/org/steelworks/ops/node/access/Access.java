@@ -51,7 +51,8 @@ public final class Access {
                 settings,
                 hub,
                 new ReadAccess(token.name(), new PathRule(readable, deniedPaths(settings.readRoots()))),
-                new WriteAccess(token.name(), new PathRule(writable, deniedPaths(List.of())), ownJobFolders, otherJobFolders),
+                new WriteAccess(
+                        token.name(), new PathRule(writable, deniedPaths(List.of())), ownJobFolders, otherJobFolders),
                 tasks);
     }
 
@@ -61,8 +62,8 @@ public final class Access {
      */
     public ChildTask<JobInputs> startCheck(String recipe, Path dir, JobOwner owner, JobInputs inputs) {
         JobInputs listed = inputs.with(dir);
-        PathRule links =
-                new PathRule(readableFolders(owner, jobFolders(listed.reads().stream())), deniedPaths(settings.readRoots()));
+        PathRule links = new PathRule(
+                readableFolders(owner, jobFolders(listed.reads().stream())), deniedPaths(settings.readRoots()));
         return new StartCheck(recipe, dir, new ListedAccess(listed, new ReadAccess(owner.name(), links)), hub);
     }
 

@@ -26,7 +26,8 @@ record WriteAccess(String token, PathRule rule, Set<Path> ownJobFolders, Set<Pat
                         dir,
                         "",
                         "Leave out --dir, or ask an administrator to add a folder above it to " + ROOTS));
-        boolean taken = otherJobFolders.stream().anyMatch(other -> other.startsWith(target) || target.startsWith(other));
+        boolean taken =
+                otherJobFolders.stream().anyMatch(other -> other.startsWith(target) || target.startsWith(other));
         boolean fresh = !rule.allowed().contains(target)
                 && rule.denied().stream().noneMatch(closed -> closed.startsWith(target))
                 && isEmpty(target);

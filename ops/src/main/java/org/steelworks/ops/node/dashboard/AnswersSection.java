@@ -19,17 +19,20 @@ final class AnswersSection {
      * @param step the step, or 0 for the latest
      * @param verdict the verdict, or empty for all
      */
-    record Wish(long step, String verdict) {
+    record Options(long step, String verdict) {
         private static final String STEP = "answers_of";
         private static final String VERDICT = "verdict";
 
         /** Parses the query parameters, ignoring invalid values. */
-        static Wish of(Map<String, String> query) {
+        static Options of(Map<String, String> query) {
             String step = query.getOrDefault(STEP, "");
             String verdict = query.getOrDefault(VERDICT, "");
-            return new Wish(
+            return new Options(
                     step.matches("[1-9]\\d{0,17}") ? Long.parseLong(step) : 0,
-                    Stream.of(Verdict.values()).anyMatch(candidate -> candidate.key().equals(verdict)) ? verdict : "");
+                    Stream.of(Verdict.values())
+                                    .anyMatch(candidate -> candidate.key().equals(verdict))
+                            ? verdict
+                            : "");
         }
     }
 
@@ -44,7 +47,7 @@ final class AnswersSection {
     }
 
     /** Renders nothing if the run has no completions. */
-    void of(JobId job, Wish options, Completions answers) {
+    void of(JobId job, Options options, Completions answers) {
         if (answers.step() == 0) {
             return;
         }
@@ -87,7 +90,7 @@ final class AnswersSection {
     }
 
     /** The form is outside any section, so that live updates do not reset the selection. */
-    private void filter(JobId job, Wish options, Completions answers) {
+    private void filter(JobId job, Options options, Completions answers) {
         html.open("form", "class", "filter", "action", "/ui/runs/" + job + "#answers", "method", "get");
         html.open("label").text(words.translate("answers.step") + " ");
         html.open(
@@ -97,13 +100,13 @@ final class AnswersSection {
                 "min",
                 "1",
                 "name",
-                Wish.STEP,
+                Options.STEP,
                 "value",
                 options.step() == 0 ? "" : Long.toString(options.step()),
                 "placeholder",
                 words.translate("answers.newest"));
         html.close("label").open("label").text(words.translate("answers.show") + " ");
-        html.open("select", "name", Wish.VERDICT);
+        html.open("select", "name", Options.VERDICT);
         html.element("option", words.translate("filter.all"), "value", "");
         for (Verdict verdict : Verdict.values()) {
             int count = answers.counts().getOrDefault(verdict.key(), 0);

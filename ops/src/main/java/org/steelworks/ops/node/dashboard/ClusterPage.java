@@ -12,7 +12,7 @@ record ClusterPage(Html html, Words words) {
         Words words = new Words(language);
         return new Frame(language, "/ui/cluster").live(words.translate("cluster.title"), html -> {
             html.element("h1", words.translate("cluster.title"));
-            new AttentionSection(html, words, snapshot).all();
+            new AlertSection(html, words, snapshot).all();
             new ClusterPage(html, words).contents(snapshot);
             Sections sections = new Sections(html, words);
             sections.filter(request);
@@ -25,9 +25,9 @@ record ClusterPage(Html html, Words words) {
     /** Renders a link to each table, with the number of its rows that need attention. */
     private void contents(ClusterSnapshot snapshot) {
         html.open("nav", "class", "pages contents", "aria-label", words.translate("cluster.title"));
-        link("members", MembersSection.withMissing(snapshot), NeedsALook::member);
-        link("workers", snapshot.workers(), NeedsALook::worker);
-        link("actors", snapshot.actors(), NeedsALook::actor);
+        link("members", MembersSection.withMissing(snapshot), NeedsAttention::member);
+        link("workers", snapshot.workers(), NeedsAttention::worker);
+        link("actors", snapshot.actors(), NeedsAttention::actor);
         html.close("nav");
     }
 
@@ -36,6 +36,7 @@ record ClusterPage(Html html, Words words) {
         html.text(words.translate(section + ".title") + " " + Words.count(rows.size()))
                 .close("a")
                 .text(" ");
-        html.raw(words.attentionBadge(rows.stream().filter(needsAttention).count())).close("span");
+        html.raw(words.attentionBadge(rows.stream().filter(needsAttention).count()))
+                .close("span");
     }
 }

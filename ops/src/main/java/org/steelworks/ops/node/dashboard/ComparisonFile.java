@@ -6,8 +6,8 @@ import java.util.List;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.io.Resources;
 import org.steelworks.eval.compare.Comparison;
+import org.steelworks.eval.compare.OutcomeFilter;
 import org.steelworks.eval.compare.Pair;
-import org.steelworks.eval.compare.Shown;
 import org.steelworks.eval.result.ResultFiles;
 
 /** Renders the comparison of two evaluations as a self-contained HTML file. */
@@ -21,8 +21,8 @@ public final class ComparisonFile {
     public static String render(Comparison comparison) throws IOException {
         Words words = new Words(Language.EN);
         String title = words.translate("compare.title");
-        List<Pair> disagreements = comparison.pairs("", Shown.DIFFER);
-        List<Pair> all = comparison.pairs("", Shown.ALL);
+        List<Pair> disagreements = comparison.pairs("", OutcomeFilter.DIFFER);
+        List<Pair> all = comparison.pairs("", OutcomeFilter.ALL);
         List<Pair> selected = new ArrayList<>(sampleEvenly(disagreements, MAX_QUESTIONS));
         selected.addAll(sampleEvenly(all.subList(disagreements.size(), all.size()), MAX_QUESTIONS - selected.size()));
         Html html = new Html().raw("<!doctype html>");
@@ -48,7 +48,10 @@ public final class ComparisonFile {
         html.element(
                 "p",
                 words.translate(
-                        "compare.some", Words.count(selected.size()), Words.count(all.size()), Words.count(disagreements.size())),
+                        "compare.some",
+                        Words.count(selected.size()),
+                        Words.count(all.size()),
+                        Words.count(disagreements.size())),
                 "class",
                 "note");
         sections.questions(comparison.read(selected), 1);

@@ -12,22 +12,26 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.eval.compare.ComparedTask;
 import org.steelworks.eval.compare.Comparison;
+import org.steelworks.eval.compare.OutcomeFilter;
 import org.steelworks.eval.compare.Pair;
 import org.steelworks.eval.compare.Question;
-import org.steelworks.eval.compare.Shown;
 import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
 /** The page that compares two evaluation jobs, question by question. */
-record ComparisonPage(Words words, Html html, JobView job, ComparisonWish options) {
+record ComparisonPage(Words words, Html html, JobView job, ComparisonOptions options) {
     /** The number of questions per page. */
     static final int PAGE_SIZE = 20;
     /** The maximum number of jobs in the drop-down list. */
     private static final int MAX_JOB_CHOICES = 200;
 
     static String render(
-            Language language, JobView job, ClusterSnapshot snapshot, ComparisonWish options, Comparisons comparisons) {
+            Language language,
+            JobView job,
+            ClusterSnapshot snapshot,
+            ComparisonOptions options,
+            Comparisons comparisons) {
         Words words = new Words(language);
         return new Frame(language, path(job) + options.query()).live(words.translate("compare.title"), html -> {
             html.element("h1", words.translate("compare.title"));
@@ -73,12 +77,13 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish option
         html.open("section", "id", "compare", "data-section", "");
         html.element("h2", words.translate("compare.choose"));
         if (others.isEmpty()) {
-            html.element("p", words.translate("compare.none"), "class", "nothing").close("section");
+            html.element("p", words.translate("compare.none"), "class", "nothing")
+                    .close("section");
             return;
         }
         html.open("form", "class", "filter", "action", path(job), "method", "get");
         html.open("label").text(words.translate("compare.with") + " ");
-        html.open("select", "name", ComparisonWish.OTHER);
+        html.open("select", "name", ComparisonOptions.OTHER);
         for (JobView other : others) {
             String id = other.id().value();
             String name = other.name().equals(id) ? id : id + " · " + other.name();
@@ -102,7 +107,8 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish option
             Optional<ResultFiles> second = EvalScores.files(Path.of(other.dir()));
             if (first.isEmpty() || second.isEmpty()) {
                 JobView jobWithoutResults = first.isEmpty() ? job : other;
-                String messageKey = jobWithoutResults.state() == JobState.SUCCEEDED ? "compare.gone" : "compare.not_yet";
+                String messageKey =
+                        jobWithoutResults.state() == JobState.SUCCEEDED ? "compare.gone" : "compare.not_yet";
                 renderPlaceholder(Sections.text(words.translate(messageKey, jobWithoutResults.id())));
                 return;
             }
@@ -129,9 +135,9 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish option
     /** The form is outside any section, so that live updates do not reset the selection. */
     private void filter(Comparison comparison) {
         html.open("form", "class", "filter", "action", path(job) + "#questions", "method", "get");
-        html.open("input", "type", "hidden", "name", ComparisonWish.OTHER, "value", options.other());
-        html.open("label").text(words.translate("compare.show") + " ").open("select", "name", ComparisonWish.SHOWN);
-        for (Shown shown : Shown.values()) {
+        html.open("input", "type", "hidden", "name", ComparisonOptions.OTHER, "value", options.other());
+        html.open("label").text(words.translate("compare.show") + " ").open("select", "name", ComparisonOptions.SHOWN);
+        for (OutcomeFilter shown : OutcomeFilter.values()) {
             html.element(
                     "option",
                     words.translate("shown." + shown.urlName()),
@@ -141,7 +147,7 @@ record ComparisonPage(Words words, Html html, JobView job, ComparisonWish option
                     shown == options.shown() ? "" : null);
         }
         html.close("select").close("label");
-        html.open("label").text(words.translate("col.task") + " ").open("select", "name", ComparisonWish.TASK);
+        html.open("label").text(words.translate("col.task") + " ").open("select", "name", ComparisonOptions.TASK);
         html.element("option", words.translate("filter.all"), "value", "");
         for (ComparedTask task : comparison.tasks()) {
             html.element(

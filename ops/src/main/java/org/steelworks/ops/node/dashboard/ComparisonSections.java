@@ -33,7 +33,8 @@ record ComparisonSections(Html html, Words words) {
             List<ComparedTask> subjects =
                     comparison.tasks().stream().filter(task -> !task.group()).toList();
             table(groups);
-            html.open("details", "id", "subjects").element("summary", words.translate("compare.subjects", subjects.size()));
+            html.open("details", "id", "subjects")
+                    .element("summary", words.translate("compare.subjects", subjects.size()));
             table(subjects);
             html.close("details");
         }
@@ -116,9 +117,15 @@ record ComparisonSections(Html html, Words words) {
     /** Renders the headings of the two evaluations. The arguments are HTML and are not escaped. */
     void sides(String first, String second) {
         html.open("section", "id", "sides", "data-section", "").open("dl", "class", "answers panel");
-        html.open("div").element("dt", words.translate("compare.first")).open("dd").raw(first);
+        html.open("div")
+                .element("dt", words.translate("compare.first"))
+                .open("dd")
+                .raw(first);
         html.close("dd").close("div");
-        html.open("div").element("dt", words.translate("compare.second")).open("dd").raw(second);
+        html.open("div")
+                .element("dt", words.translate("compare.second"))
+                .open("dd")
+                .raw(second);
         html.close("dd").close("div").close("dl").close("section");
     }
 

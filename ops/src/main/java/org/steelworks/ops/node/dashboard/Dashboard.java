@@ -30,12 +30,12 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.jobs.eval.VerifyFolder;
-import org.steelworks.ops.node.http.Answers;
 import org.steelworks.ops.node.http.Call;
 import org.steelworks.ops.node.http.Endpoint;
 import org.steelworks.ops.node.http.ErrorCode;
 import org.steelworks.ops.node.http.HistoryRoutes;
 import org.steelworks.ops.node.http.Problem;
+import org.steelworks.ops.node.http.Responses;
 import org.steelworks.ops.node.http.Role;
 import org.steelworks.ops.node.http.Router;
 import org.steelworks.ops.node.http.RunCurves;
@@ -113,7 +113,7 @@ public final class Dashboard {
 
     private static Endpoint asset(String name, ContentType type) {
         byte[] bytes = Resources.bytes(Dashboard.class, name);
-        return Endpoint.get("/ui/" + name, null, call -> completed(Answers.bytes(200, type, bytes)));
+        return Endpoint.get("/ui/" + name, null, call -> completed(Responses.bytes(200, type, bytes)));
     }
 
     private static CompletionStage<HttpResponse> completed(HttpResponse response) {
@@ -209,7 +209,7 @@ public final class Dashboard {
                         job.trains() ? List.of() : operators.of(job.id(), Path.of(job.dir())),
                         scoreCurves(job),
                         request,
-                        completions(job, AnswersSection.Wish.of(call.query())),
+                        completions(job, AnswersSection.Options.of(call.query())),
                         families.tree(job, snapshot));
         };
     }
@@ -227,7 +227,7 @@ public final class Dashboard {
                                         "the job " + job.id() + " neither trains nor evaluates a model",
                                         "Compare training jobs, or jobs of kind eval");
                             }
-                            ComparisonWish options = ComparisonWish.of(call.query());
+                            ComparisonOptions options = ComparisonOptions.of(call.query());
                             return page(
                                     call,
                                     200,
@@ -274,7 +274,7 @@ public final class Dashboard {
         return job.trains() ? read(job, List.of(), dir -> ScoreCurve.of(ScoresFile.read(dir))) : List.of();
     }
 
-    private static Completions completions(JobView job, AnswersSection.Wish options) {
+    private static Completions completions(JobView job, AnswersSection.Options options) {
         return job.trains()
                 ? read(
                         job,
@@ -310,7 +310,7 @@ public final class Dashboard {
 
     private static HttpResponse page(Call call, int status, String html) {
         byte[] bytes = html.getBytes(StandardCharsets.UTF_8);
-        HttpResponse response = Answers.bytes(status, ContentTypes.TEXT_HTML_UTF8, bytes)
+        HttpResponse response = Responses.bytes(status, ContentTypes.TEXT_HTML_UTF8, bytes)
                 .addHeader(RawHeader.create("Content-Security-Policy", CONTENT_SECURITY_POLICY))
                 .addHeader(RawHeader.create("X-Frame-Options", "DENY"));
         return call.query().containsKey("lang")

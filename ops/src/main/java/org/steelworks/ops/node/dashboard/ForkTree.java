@@ -48,7 +48,8 @@ record ForkTree(JobView job, Long step, List<ForkTree> children) {
         return subtree(root, children, forks);
     }
 
-    private static ForkTree subtree(JobView job, Map<JobId, List<JobView>> children, Function<JobView, ForkSpec> forks) {
+    private static ForkTree subtree(
+            JobView job, Map<JobId, List<JobView>> children, Function<JobView, ForkSpec> forks) {
         ForkSpec fork = forks.apply(job);
         return new ForkTree(
                 job,

@@ -34,7 +34,12 @@ record ForksSection(Html html, Words words) {
                 .toList();
         if (!others.isEmpty()) {
             html.element(
-                    "a", words.translate("forks.compare_all"), "href", RunsPage.path(current, others), "class", "button");
+                    "a",
+                    words.translate("forks.compare_all"),
+                    "href",
+                    RunsPage.path(current, others),
+                    "class",
+                    "button");
         }
         html.close("div");
     }

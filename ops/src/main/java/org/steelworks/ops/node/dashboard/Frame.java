@@ -90,7 +90,8 @@ final class Frame {
         if (live) {
             html.open("span", "id", "link", "class", "link wait", "data-live-word", words.translate("link.live"));
             html.element("span", "", "class", "dot", "aria-hidden", "true");
-            html.element("span", words.translate("link.wait"), "class", "word", "data-wait", words.translate("link.wait"));
+            html.element(
+                    "span", words.translate("link.wait"), "class", "word", "data-wait", words.translate("link.wait"));
             html.close("span");
         }
         Language other = language.other();

@@ -24,9 +24,9 @@ final class JobListSection {
      * @param state the lowercase name of a {@link Group}, or empty for all
      * @param text a substring of the job's id, name, kind or reason
      */
-    record Wish(String state, String text, int page) {
-        static Wish of(PageRequest request) {
-            return new Wish(request.query().getOrDefault("state", ""), request.text(), request.page(PAGE));
+    record Options(String state, String text, int page) {
+        static Options of(PageRequest request) {
+            return new Options(request.query().getOrDefault("state", ""), request.text(), request.page(PAGE));
         }
 
         private boolean matches(JobView job) {
@@ -35,7 +35,8 @@ final class JobListSection {
                     || String.join("\n", job.id().value(), job.name(), job.kind(), job.reason())
                             .toLowerCase(Locale.ROOT)
                             .contains(searchText);
-            return textMatches && (state.isEmpty() || Group.of(job.state()).word().equals(state));
+            return textMatches
+                    && (state.isEmpty() || Group.of(job.state()).word().equals(state));
         }
     }
 
@@ -58,7 +59,7 @@ final class JobListSection {
     }
 
     /** @param all all jobs, in submission order */
-    static Page<JobView> of(List<JobView> all, Wish options) {
+    static Page<JobView> of(List<JobView> all, Options options) {
         List<JobView> active = new ArrayList<>();
         List<JobView> queued = new ArrayList<>();
         List<JobView> ended = new ArrayList<>();

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.http.Call;
-import org.steelworks.ops.node.status.AttentionWords;
+import org.steelworks.ops.node.status.AlertMessages;
 
 /** The dashboard's languages, each with its translations. */
 enum Language {
@@ -21,12 +21,12 @@ enum Language {
     private final String name;
     private final Properties words;
     private final Properties reasons;
-    private final AttentionWords attention;
+    private final AlertMessages attention;
 
     Language(String tag, String name) {
         this.tag = tag;
         this.name = name;
-        this.attention = new AttentionWords(tag);
+        this.attention = new AlertMessages(tag);
         this.words = Resources.properties(Language.class, "words_" + tag + ".properties");
         this.reasons = tag.equals("en")
                 ? new Properties()
@@ -38,7 +38,8 @@ enum Language {
      * English.
      */
     static Language of(Call call) {
-        String requestedTag = call.query().getOrDefault("lang", call.cookie(COOKIE).orElse(""));
+        String requestedTag =
+                call.query().getOrDefault("lang", call.cookie(COOKIE).orElse(""));
         for (Language language : values()) {
             if (language.tag.equals(requestedTag)) {
                 return language;
@@ -58,7 +59,7 @@ enum Language {
     }
 
     /** The translations of alerts. */
-    AttentionWords attention() {
+    AlertMessages attention() {
         return attention;
     }
 

@@ -41,7 +41,8 @@ final class LoginPage {
                     "data-refused",
                     refused ? "" : null);
             if (refused) {
-                html.element("p", words.translate("login.refused"), "id", "refused", "class", "reason bad", "role", "alert");
+                html.element(
+                        "p", words.translate("login.refused"), "id", "refused", "class", "reason bad", "role", "alert");
             }
             html.element("button", words.translate("login.enter"), "type", "submit")
                     .close("form")

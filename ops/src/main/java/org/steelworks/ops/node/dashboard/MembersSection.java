@@ -38,7 +38,7 @@ record MembersSection(Html html, Words words, Sections sections) {
                 "members",
                 withMissing(snapshot),
                 member -> Stream.of(member.node(), member.address(), String.join(" ", member.roles())),
-                member -> NeedsALook.member(member)
+                member -> NeedsAttention.member(member)
                         || otherBuilds.contains(member.node())
                         || drained.getOrDefault(member.node(), false));
         html.open("section", "id", "members", "data-section", "").element("h2", words.translate("members.title"));
@@ -75,7 +75,8 @@ record MembersSection(Html html, Words words, Sections sections) {
                     "#" + workers.getOrDefault(member.node(), 0),
                     node == null || node.busy() == null
                             ? "–"
-                            : Words.utilizationMeter(node.busy(), words.translate("node.cores", percent(node.busy()), node.cores())),
+                            : Words.utilizationMeter(
+                                    node.busy(), words.translate("node.cores", percent(node.busy()), node.cores())),
                     node == null || node.memoryTotal() == 0
                             ? "–"
                             : usageMeter(node.memoryTotal() - node.memoryFree(), node.memoryTotal(), ""),
@@ -119,7 +120,9 @@ record MembersSection(Html html, Words words, Sections sections) {
 
     private static String disks(NodeFigures node) {
         StringBuilder meters = new StringBuilder();
-        node.disks().forEach(disk -> meters.append(usageMeter(disk.total() - disk.free(), disk.total(), disk.path() + " ")));
+        node.disks()
+                .forEach(
+                        disk -> meters.append(usageMeter(disk.total() - disk.free(), disk.total(), disk.path() + " ")));
         return meters.isEmpty() ? "–" : column(meters);
     }
 

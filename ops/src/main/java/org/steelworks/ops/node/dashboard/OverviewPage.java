@@ -18,10 +18,10 @@ final class OverviewPage {
         Words words = new Words(language);
         return new Frame(language, "/").live(words.translate("overview.title"), html -> {
             html.element("h1", words.translate("overview.title"));
-            new AttentionSection(html, words, snapshot).all();
+            new AlertSection(html, words, snapshot).all();
             Sections sections = new Sections(html, words);
             tiles(html, sections, words, snapshot);
-            sections.filter(JobListSection.Wish.of(request));
+            sections.filter(JobListSection.Options.of(request));
             sections.jobs(snapshot, request);
             sections.workerSummary(snapshot.workers(), MAX_WORKERS);
             sections.events(snapshot.events(), MAX_EVENTS, true, request);
@@ -47,21 +47,26 @@ final class OverviewPage {
         String topAlert = snapshot.alerts().isEmpty()
                 ? ""
                 : words.attention().sentence(snapshot.alerts().get(0)) + ". ";
-        String summary =
-                topAlert + words.translate("overview.summary", busy, snapshot.workers().size(), lost, running, queued);
+        String summary = topAlert
+                + words.translate("overview.summary", busy, snapshot.workers().size(), lost, running, queued);
         html.open("section", "id", "tiles", "data-section", "", "data-announce", summary);
         html.element("h2", words.translate("overview.now"), "class", "quiet").open("dl", "class", "tiles");
         int missing = snapshot.missing().size();
         sections.tile(
                 words.translate("tile.members"),
                 up + " / " + (snapshot.members().size() + missing),
-                missing == 0 ? words.translate("tile.members.under") : words.translate("tile.members.missing", missing));
+                missing == 0
+                        ? words.translate("tile.members.under")
+                        : words.translate("tile.members.missing", missing));
         sections.tile(
                 words.translate("tile.workers"),
                 Words.count(busy) + " / " + Words.count(snapshot.workers().size()),
                 lost == 0 ? words.translate("tile.workers.under") : words.translate("tile.workers.lost", lost));
         sections.tile(words.translate("tile.jobs"), Long.toString(running), words.translate("tile.jobs.under", queued));
-        sections.tile(words.translate("tile.recovery"), lastRecovery, words.translate("tile.recovery.under", recoveries.size()));
+        sections.tile(
+                words.translate("tile.recovery"),
+                lastRecovery,
+                words.translate("tile.recovery.under", recoveries.size()));
         html.close("dl").close("section");
     }
 

@@ -34,10 +34,12 @@ record PageRequest(Map<String, String> query) {
      * @param searchFields returns a row's searchable strings, which may include nulls
      * @param prioritized selects the rows to list first if there is more than one page
      */
-    <T> Page<T> filterAndPage(String table, List<T> rows, Function<T, Stream<String>> searchFields, Predicate<T> prioritized) {
+    <T> Page<T> filterAndPage(
+            String table, List<T> rows, Function<T, Stream<String>> searchFields, Predicate<T> prioritized) {
         String searchText = text().toLowerCase(Locale.ROOT);
         List<T> matching = rows.stream()
-                .filter(row -> searchFields.apply(row)
+                .filter(row -> searchFields
+                        .apply(row)
                         .anyMatch(word ->
                                 word != null && word.toLowerCase(Locale.ROOT).contains(searchText)))
                 .toList();

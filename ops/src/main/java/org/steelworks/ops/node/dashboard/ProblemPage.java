@@ -22,7 +22,9 @@ final class ProblemPage {
             html.element("p", problem.detail(), "class", "reason bad");
             html.element("p", problem.hint());
             html.element("p", words.translate("problem.id", problem.code(), requestId), "class", "note");
-            html.open("p").element("a", words.translate("problem.back"), "href", "/").close("p");
+            html.open("p")
+                    .element("a", words.translate("problem.back"), "href", "/")
+                    .close("p");
             html.close("section");
         });
     }

@@ -28,10 +28,10 @@ final class RunFamilies {
     /** A comparison reads whole ledgers, so it stays cached for this multiple of the time that it took. */
     private static final int TTL_FACTOR = 20;
 
-    private record Compared(RunComparison comparison, long validUntilNs) {}
+    private record CachedComparison(RunComparison comparison, long validUntilNs) {}
 
     private final Map<JobId, Optional<ForkSpec>> forks = new RecentMap<>(MAX_CACHED_JOBS);
-    private final Map<List<Path>, Compared> comparisons = new RecentMap<>(MAX_CACHED_COMPARISONS);
+    private final Map<List<Path>, CachedComparison> comparisons = new RecentMap<>(MAX_CACHED_COMPARISONS);
 
     ForkTree tree(JobView job, ClusterSnapshot snapshot) {
         return ForkTree.of(job, snapshot.jobs(), this::fork);
@@ -62,11 +62,12 @@ final class RunFamilies {
     RunComparison compare(List<JobView> jobs) throws IOException {
         List<Path> runs = jobs.stream().map(job -> Path.of(job.dir())).toList();
         synchronized (comparisons) {
-            Compared cached = comparisons.get(runs);
+            CachedComparison cached = comparisons.get(runs);
             long startNs = System.nanoTime();
             if (cached == null || startNs - cached.validUntilNs() > 0) {
                 RunComparison comparison = RunComparison.of(runs);
-                cached = new Compared(comparison, System.nanoTime() + TTL_FACTOR * (System.nanoTime() - startNs));
+                cached = new CachedComparison(
+                        comparison, System.nanoTime() + TTL_FACTOR * (System.nanoTime() - startNs));
                 comparisons.put(runs, cached);
             }
             return cached.comparison();

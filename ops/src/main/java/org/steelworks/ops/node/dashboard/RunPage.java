@@ -90,7 +90,7 @@ final class RunPage {
         String path = "/ui/runs/" + job.id();
         return new Frame(language, path).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, points, events, html);
-            new AttentionSection(html, words, snapshot).renderForJob(job);
+            new AlertSection(html, words, snapshot).renderForJob(job);
             page.head();
             if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
                 page.sections.stages(snapshot, job);
@@ -105,7 +105,7 @@ final class RunPage {
             }
             page.tiles();
             page.charts(scores);
-            new AnswersSection(html, words).of(job.id(), AnswersSection.Wish.of(request.query()), answers);
+            new AnswersSection(html, words).of(job.id(), AnswersSection.Options.of(request.query()), answers);
             new ForksSection(html, words).render(job, family, snapshot);
             page.timeline();
             List<WorkerView> workers = snapshot.workers().stream()
@@ -131,7 +131,7 @@ final class RunPage {
         Words words = new Words(language);
         return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
-            new AttentionSection(html, words, snapshot).renderForJob(job);
+            new AlertSection(html, words, snapshot).renderForJob(job);
             page.head();
             page.progressTiles("tile.questions", "tile.units.under");
             page.scores(scores);
@@ -155,7 +155,7 @@ final class RunPage {
         Words words = new Words(language);
         return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
-            new AttentionSection(html, words, snapshot).renderForJob(job);
+            new AlertSection(html, words, snapshot).renderForJob(job);
             page.head();
             page.progressTiles("tile.step", "tile.step.under");
             page.verdicts(verdicts);
@@ -167,8 +167,12 @@ final class RunPage {
     private void progressTiles(String labelKey, String captionKey) {
         html.open("section", "id", "tiles", "data-section", "");
         html.element("h2", words.translate("overview.now"), "class", "quiet").open("dl", "class", "tiles");
-        sections.tile(words.translate(labelKey), Words.count(job.step()), words.translate(captionKey, Words.count(job.steps())));
-        sections.tile(words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
+        sections.tile(
+                words.translate(labelKey),
+                Words.count(job.step()),
+                words.translate(captionKey, Words.count(job.steps())));
+        sections.tile(
+                words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
         html.close("dl").close("section");
     }
 
@@ -177,7 +181,10 @@ final class RunPage {
         Table table = new Table(
                 html,
                 words.translate("verdicts.title"),
-                List.of(words.translate("verdicts.steps"), words.translate("verdicts.base"), words.translate("verdicts.verdict")),
+                List.of(
+                        words.translate("verdicts.steps"),
+                        words.translate("verdicts.base"),
+                        words.translate("verdicts.verdict")),
                 words.translate("verdicts.none"));
         for (VerifiedPart part : verdicts) {
             String verdictText = words.translate(part.base() == null ? "verdicts.passed_over" : "verdicts.repeat");
@@ -206,11 +213,7 @@ final class RunPage {
 
     private void head() {
         html.open("section", "id", "head", "data-section", "", "class", "head");
-        html.open("h1")
-                .text(job.name())
-                .text(" ")
-                .raw(words.badge(job.state()))
-                .close("h1");
+        html.open("h1").text(job.name()).text(" ").raw(words.badge(job.state())).close("h1");
         html.open("p", "class", "note");
         html.element("code", job.id().value()).text(" · " + job.kind() + " · ");
         html.element("code", job.dir());
@@ -236,9 +239,19 @@ final class RunPage {
             Action.post(path() + "/stop", null, words.translate("action.stop"), words.translate("action.stop.sure"))
                     .render(html);
             if (job.trains()) {
-                numericAction("scale", "workers", words.translate("action.scale"), words.translate("col.workers"), job.workers());
+                numericAction(
+                        "scale",
+                        "workers",
+                        words.translate("action.scale"),
+                        words.translate("col.workers"),
+                        job.workers());
             }
-            numericAction("priority", "priority", words.translate("action.priority"), words.translate("col.priority"), job.priority());
+            numericAction(
+                    "priority",
+                    "priority",
+                    words.translate("action.priority"),
+                    words.translate("col.priority"),
+                    job.priority());
         } else if (state == JobState.STOPPED || state == JobState.FAILED) {
             Action.post(path() + "/resume", null, words.translate("action.resume"), null)
                     .render(html);
@@ -294,17 +307,26 @@ final class RunPage {
                 words.translate("tile.step"),
                 Words.count(job.step()),
                 words.translate("tile.step.under", Words.count(job.steps())));
-        sections.tile(words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
+        sections.tile(
+                words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
         sections.tile(words.translate("tile.loss"), Words.number(loss, 4), words.translate("tile.loss.under"));
         sections.tile(words.translate("tile.rate"), Words.number(rate, 0), words.translate("tile.rate.under"));
-        sections.tile(words.translate("tile.workers"), Integer.toString(job.workers()), words.translate("tile.run_workers.under"));
         sections.tile(
-                words.translate("tile.generation"), Long.toString(job.generation()), words.translate("tile.generation.under"));
+                words.translate("tile.workers"),
+                Integer.toString(job.workers()),
+                words.translate("tile.run_workers.under"));
+        sections.tile(
+                words.translate("tile.generation"),
+                Long.toString(job.generation()),
+                words.translate("tile.generation.under"));
         sections.tile(
                 words.translate("tile.recovery"),
                 recoveries.isEmpty() ? "–" : Words.number(recoveries.get(0).recoverySeconds(), 2) + " s",
                 words.translate("tile.recovery.under", recoveries.size()));
-        sections.tile(words.translate("tile.lost_steps"), Words.count(job.lostSteps()), words.translate("tile.lost_steps.under"));
+        sections.tile(
+                words.translate("tile.lost_steps"),
+                Words.count(job.lostSteps()),
+                words.translate("tile.lost_steps.under"));
         html.close("dl").close("section");
     }
 
@@ -378,7 +400,11 @@ final class RunPage {
         chart("lr", words.translate("chart.lr"), points, StepMetrics::lr, 7);
         chart("grad_norm", words.translate("chart.grad_norm"), points, StepMetrics::gradNorm, 4);
         for (ScoreCurve score : scores) {
-            chart("eval-" + score.task(), score.line(words.translate("chart.score", score.task(), score.metric())), 4, false);
+            chart(
+                    "eval-" + score.task(),
+                    score.line(words.translate("chart.score", score.task(), score.metric())),
+                    4,
+                    false);
         }
         html.close("div");
     }
@@ -417,8 +443,8 @@ final class RunPage {
             SamplesPage.form(html, words, job);
         }
         html.open("details", "id", id + "-table").element("summary", words.translate("chart.table"));
-        Table table =
-                new Table(html, title, List.of("#" + words.translate("col.step"), "#" + title), words.translate("chart.none"));
+        Table table = new Table(
+                html, title, List.of("#" + words.translate("col.step"), "#" + title), words.translate("chart.none"));
         int stride = Math.max(1, (points.size() + TABLE_ROWS - 1) / TABLE_ROWS);
         for (int i = points.size() - 1; i >= 0; i -= stride) {
             LineChart.Point point = points.get(i);
@@ -434,8 +460,9 @@ final class RunPage {
     /** Renders a horizontal timeline of generations and their causes, oldest first. */
     private void timeline() {
         sections.open("timeline", words.translate("timeline.title"));
-        List<RunEvent> timelineEvents =
-                events.stream().filter(event -> TIMELINE_TYPES.contains(event.type())).toList();
+        List<RunEvent> timelineEvents = events.stream()
+                .filter(event -> TIMELINE_TYPES.contains(event.type()))
+                .toList();
         if (timelineEvents.isEmpty()) {
             html.element("p", words.translate("timeline.none"), "class", "nothing");
         } else {
@@ -471,7 +498,10 @@ final class RunPage {
         }
         if (event.recoverySeconds() != null) {
             html.element(
-                    "span", words.translate("events.recovered", Words.number(event.recoverySeconds(), 2)), "class", "fast");
+                    "span",
+                    words.translate("events.recovered", Words.number(event.recoverySeconds(), 2)),
+                    "class",
+                    "fast");
         }
         html.open("span", "class", "when")
                 .raw(words.age(event.timeMs()))

@@ -101,7 +101,8 @@ record RunsPage(Html html, Words words, List<JobView> jobs) {
         new Sections(html, words).open("keys", words.translate("runs.keys"));
         List<String> headings = new ArrayList<>(List.of(words.translate("runs.key")));
         jobs.forEach(job -> headings.add(job.id().value()));
-        Table table = new Table(html, words.translate("runs.keys"), headings, words.translate("runs.keys.none")).labelled();
+        Table table =
+                new Table(html, words.translate("runs.keys"), headings, words.translate("runs.keys.none")).labelled();
         comparison
                 .keys()
                 .forEach((key, values) -> table.row(

@@ -51,7 +51,9 @@ final class SamplesPage {
     }
 
     private static void sample(Html html, Words words, Sample sample) {
-        html.open("li", "class", "panel").open("h3").text(words.translate("samples.sample", Long.toString(sample.number())));
+        html.open("li", "class", "panel")
+                .open("h3")
+                .text(words.translate("samples.sample", Long.toString(sample.number())));
         if (sample.skipped()) {
             html.element("span", words.translate("samples.skipped"), "class", "badge");
         }

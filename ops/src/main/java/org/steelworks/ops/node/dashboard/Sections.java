@@ -32,7 +32,7 @@ record Sections(Html html, Words words) {
                 "workers",
                 all,
                 worker -> Stream.of(worker.id(), worker.job(), Objects.toString(worker.lastFailure(), null)),
-                NeedsALook::worker);
+                NeedsAttention::worker);
         open("workers", words.translate("workers.title"));
         workers(page.rows(), emptyText(request, "workers.none"));
         pages(page, "workers", "workers", request);
@@ -57,7 +57,7 @@ record Sections(Html html, Words words) {
 
     private static List<WorkerView> problemsFirst(List<WorkerView> all) {
         return PageRequest.EMPTY
-                .filterAndPage("workers", all, worker -> Stream.of(worker.id()), NeedsALook::worker)
+                .filterAndPage("workers", all, worker -> Stream.of(worker.id()), NeedsAttention::worker)
                 .rows();
     }
 
@@ -107,7 +107,7 @@ record Sections(Html html, Words words) {
                 "actors",
                 all,
                 actor -> Stream.of(actor.role(), actor.node() + actor.path(), actor.lastFailure()),
-                NeedsALook::actor);
+                NeedsAttention::actor);
         open("actors", words.translate("actors.title"));
         Table table = new Table(
                 html,
@@ -141,7 +141,7 @@ record Sections(Html html, Words words) {
 
     /** Renders one page of the jobs that match the filter, with pagination links. */
     void jobs(ClusterSnapshot snapshot, PageRequest request) {
-        Page<JobView> page = JobListSection.of(snapshot.jobs(), JobListSection.Wish.of(request));
+        Page<JobView> page = JobListSection.of(snapshot.jobs(), JobListSection.Options.of(request));
         open("jobs", words.translate("jobs.title"));
         table(snapshot, page.rows(), words.translate(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
         pages(page, JobListSection.PAGE, "jobs", request);
@@ -213,7 +213,12 @@ record Sections(Html html, Words words) {
         if (page.pages() == 1) {
             return;
         }
-        html.open("nav", "class", "pages", "aria-label", words.translate("pages.label", words.translate(section + ".title")));
+        html.open(
+                "nav",
+                "class",
+                "pages",
+                "aria-label",
+                words.translate("pages.label", words.translate(section + ".title")));
         if (page.number() > 1) {
             html.element(
                     "a",
@@ -224,7 +229,8 @@ record Sections(Html html, Words words) {
                     "prev");
         }
         html.element(
-                "span", words.translate("pages.here", page.number(), Words.count(page.pages()), Words.count(page.all())));
+                "span",
+                words.translate("pages.here", page.number(), Words.count(page.pages()), Words.count(page.all())));
         if (page.number() < page.pages()) {
             html.element(
                     "a",
@@ -238,7 +244,7 @@ record Sections(Html html, Words words) {
     }
 
     /** Renders the job filter. The form is outside any section, so that live updates do not reset the input. */
-    void filter(JobListSection.Wish options) {
+    void filter(JobListSection.Options options) {
         openSearchForm("/", words.translate("filter.text"), options.text());
         html.open("label").text(words.translate("filter.state") + " ");
         html.open("select", "name", "state");

@@ -9,7 +9,7 @@ import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.node.status.AttentionWords;
+import org.steelworks.ops.node.status.AlertMessages;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
@@ -23,7 +23,7 @@ record Words(Language language) {
         return language.translate(key, arguments);
     }
 
-    AttentionWords attention() {
+    AlertMessages attention() {
         return language.attention();
     }
 

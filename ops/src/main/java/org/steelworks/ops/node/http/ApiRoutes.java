@@ -77,10 +77,10 @@ public final class ApiRoutes {
         endpoints.add(Endpoint.get("/api/v1/actors", Role.VIEWER, call -> actors()));
         endpoints.add(Endpoint.get("/api/v1/events", Role.VIEWER, this::events));
         HttpResponse document =
-                Answers.bytes(200, ContentTypes.APPLICATION_JSON, Resources.bytes(ApiRoutes.class, "openapi.json"));
+                Responses.bytes(200, ContentTypes.APPLICATION_JSON, Resources.bytes(ApiRoutes.class, "openapi.json"));
         endpoints.add(Endpoint.get("/api/v1/openapi.json", null, call -> completed(document)));
         endpoints.add(Endpoint.get("/metrics", Role.VIEWER, call -> scrape()));
-        endpoints.add(Endpoint.get("/healthz", null, call -> completed(Answers.text(200, "ok\n"))));
+        endpoints.add(Endpoint.get("/healthz", null, call -> completed(Responses.text(200, "ok\n"))));
         endpoints.add(Endpoint.get(
                 "/readyz",
                 null,
@@ -101,11 +101,11 @@ public final class ApiRoutes {
     }
 
     private CompletionStage<HttpResponse> status() {
-        return state.snapshot().thenApply(snapshot -> Answers.json(200, StatusJson.status(snapshot)));
+        return state.snapshot().thenApply(snapshot -> Responses.json(200, StatusJson.status(snapshot)));
     }
 
     private CompletionStage<HttpResponse> actors() {
-        return state.snapshot().thenApply(snapshot -> Answers.json(200, StatusJson.actors(snapshot)));
+        return state.snapshot().thenApply(snapshot -> Responses.json(200, StatusJson.actors(snapshot)));
     }
 
     private CompletionStage<HttpResponse> events(Call call) {
@@ -113,7 +113,8 @@ public final class ApiRoutes {
             long after = EventStream.lastEventId(call, snapshot.changeId());
             long intervalMs = call.number("every", 0, 0, 60_000);
             if (intervalMs > 0) {
-                return EventStream.of(EventStream.merged(state.changes(after), Duration.ofMillis(intervalMs), openPages));
+                return EventStream.of(
+                        EventStream.merged(state.changes(after), Duration.ofMillis(intervalMs), openPages));
             }
             return EventStream.of(state.changes(after)
                     .map(change -> new EventStream.Event(
@@ -124,7 +125,7 @@ public final class ApiRoutes {
     }
 
     private CompletionStage<HttpResponse> scrape() {
-        return state.snapshot().thenApply(snapshot -> Answers.text(200, meters.scrape(snapshot)));
+        return state.snapshot().thenApply(snapshot -> Responses.text(200, meters.scrape(snapshot)));
     }
 
     private CompletionStage<HttpResponse> ready(Supplier<CompletionStage<?>> scheduler) {
@@ -135,7 +136,7 @@ public final class ApiRoutes {
                 .thenApply(problems -> {
                     var body = JsonNodeFactory.instance.objectNode().put("ready", problems.isEmpty());
                     problems.forEach(body.putArray("problems")::add);
-                    return Answers.json(problems.isEmpty() ? 200 : 503, body);
+                    return Responses.json(problems.isEmpty() ? 200 : 503, body);
                 });
     }
 

@@ -167,8 +167,8 @@ public final class DownloadRoute {
                 ? ContentTypes.APPLICATION_OCTET_STREAM
                 : MediaTypes.APPLICATION_X_TAR.toContentType();
         HttpResponse response = HttpResponse.create()
-                .withEntity(
-                        HttpEntities.create(type, remainingBytes + (query.checksums() ? blocks * Digest128.BYTES * 2 : 0), body))
+                .withEntity(HttpEntities.create(
+                        type, remainingBytes + (query.checksums() ? blocks * Digest128.BYTES * 2 : 0), body))
                 .addHeader(RawHeader.create("Cache-Control", "no-store"))
                 .addHeader(RawHeader.create("Content-Disposition", "attachment; filename=\"" + call.job() + ".tar\""))
                 .addHeader(RawHeader.create("X-Archive-Version", archive.version()))
@@ -204,7 +204,7 @@ public final class DownloadRoute {
             throw code.exception(refused.reason(), refused.hint());
         }
         // Refresh makes a browser repeat the request
-        return Answers.json(202, JsonNodeFactory.instance.objectNode().put("reason", ((Pending) answer).reason()))
+        return Responses.json(202, JsonNodeFactory.instance.objectNode().put("reason", ((Pending) answer).reason()))
                 .addHeader(RawHeader.create("Retry-After", "1"))
                 .addHeader(RawHeader.create("Refresh", "1"));
     }

@@ -72,7 +72,8 @@ final class EventStream {
      *
      * @param clients the shared count of connected clients
      */
-    static Source<Event, NotUsed> merged(Source<StatusChange, NotUsed> changes, Duration interval, AtomicInteger clients) {
+    static Source<Event, NotUsed> merged(
+            Source<StatusChange, NotUsed> changes, Duration interval, AtomicInteger clients) {
         int millis = Math.toIntExact(interval.toMillis());
         return changes.conflate((older, newer) -> newer)
                 .throttle(millis, interval, millis, change -> intervalMs(millis, clients.get()), ThrottleMode.shaping())

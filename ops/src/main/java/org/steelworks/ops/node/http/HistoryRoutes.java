@@ -134,7 +134,7 @@ public final class HistoryRoutes {
         body.put("job", found.job().id().value()).put("step", found.step()).put("total", found.total());
         ArrayNode list = body.putArray("samples");
         found.samples().forEach(sample -> list.add(sample.json()));
-        return Answers.json(200, body);
+        return Responses.json(200, body);
     }
 
     private static Path folder(JobView job) {

@@ -77,7 +77,8 @@ public final class HttpServer {
                     ConnectionContext.httpsServer(settings.tls().get()));
         }
         return builder.bind(handler)
-                .thenApply(binding -> new HttpServer(binding.addToCoordinatedShutdown(SHUTDOWN_TIMEOUT, system), settings));
+                .thenApply(binding ->
+                        new HttpServer(binding.addToCoordinatedShutdown(SHUTDOWN_TIMEOUT, system), settings));
     }
 
     /** Lets HTTPS listen at all addresses while plain HTTP keeps the same port on loopback. */

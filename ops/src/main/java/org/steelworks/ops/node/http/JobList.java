@@ -37,7 +37,8 @@ record JobList(JobClient jobs) {
         JobId cursor = after == null ? null : new JobId(after);
         boolean newest = order.equals("newest");
         Set<JobState> states = states(stateFilter);
-        String baseQuery = "limit=" + limit + (newest ? "&order=newest" : "") + (stateFilter == null ? "" : "&state=" + stateFilter);
+        String baseQuery = "limit=" + limit + (newest ? "&order=newest" : "")
+                + (stateFilter == null ? "" : "&state=" + stateFilter);
         // The scheduler can only continue after an existing job, and the cursor's job may have been deleted.
         CompletionStage<Boolean> schedulerCanPage = stateFilter != null || newest
                 ? CompletableFuture.completedFuture(false)
@@ -95,7 +96,7 @@ record JobList(JobClient jobs) {
         ArrayNode list = body.putArray("jobs");
         page.forEach(job -> list.add(StatusJson.job(job)));
         body.put("next", next);
-        HttpResponse response = Answers.json(200, body);
+        HttpResponse response = Responses.json(200, body);
         return next == null
                 ? response
                 : response.addHeader(

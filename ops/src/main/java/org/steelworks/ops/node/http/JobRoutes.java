@@ -39,7 +39,8 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
 
     private CompletionStage<HttpResponse> get(Call call) {
         return jobs.job(call.job())
-                .thenApplyAsync(job -> Answers.json(200, withVerdicts(job, withScores(job, StatusJson.job(job)))), blocking);
+                .thenApplyAsync(
+                        job -> Responses.json(200, withVerdicts(job, withScores(job, StatusJson.job(job)))), blocking);
     }
 
     /** Adds an evaluation's scores, if any. Results that are still being written appear in a later response. */
@@ -79,7 +80,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
 
     private CompletionStage<HttpResponse> delete(Call call) {
         return jobs.job(call.job()).thenCompose(job -> jobs.ask(replyTo -> new JobScheduler.Delete(call.job(), replyTo))
-                .thenApply(answer -> Answers.json(200, StatusJson.job(job))));
+                .thenApply(answer -> Responses.json(200, StatusJson.job(job))));
     }
 
     private CompletionStage<HttpResponse> stop(Call call) {
@@ -104,6 +105,6 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Ex
 
     private CompletionStage<HttpResponse> change(Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
         return jobs.ask(command)
-                .thenApply(answer -> Answers.json(202, StatusJson.job(((JobAnswer.Accepted) answer).job())));
+                .thenApply(answer -> Responses.json(202, StatusJson.job(((JobAnswer.Accepted) answer).job())));
     }
 }

@@ -15,14 +15,14 @@ public interface RecipeCheck {
      * @param unchecked a message for each file that is not on this node, but may be on another
      * @param examples the files and fields of each fine-tuning stage
      */
-    record Found(List<String> missing, List<String> unchecked, List<JsonNode> examples) {
-        public Found {
+    record Result(List<String> missing, List<String> unchecked, List<JsonNode> examples) {
+        public Result {
             missing = List.copyOf(missing);
             unchecked = List.copyOf(unchecked);
             examples = List.copyOf(examples);
         }
 
-        public Found(List<String> missing, List<String> unchecked) {
+        public Result(List<String> missing, List<String> unchecked) {
             this(missing, unchecked, List.of());
         }
     }
@@ -36,5 +36,5 @@ public interface RecipeCheck {
      * @param confined whether the node's hub token must not be used
      * @throws IOException if a file exceeds a limit of the process that reads it
      */
-    Found check(String recipe, String name, Path folder, boolean confined) throws IOException;
+    Result check(String recipe, String name, Path folder, boolean confined) throws IOException;
 }

@@ -237,8 +237,10 @@ public final class Router {
                     cause);
         }
         HttpResponse result = pages.forRequest(request, problem, id)
-                .orElseGet(() -> Answers.problem(problem, request.getUri().path(), id));
-        return cause instanceof ProblemException problemException ? result.addHeaders(problemException.headers()) : result;
+                .orElseGet(() -> Responses.problem(problem, request.getUri().path(), id));
+        return cause instanceof ProblemException problemException
+                ? result.addHeaders(problemException.headers())
+                : result;
     }
 
     static Problem problem(Throwable cause) {

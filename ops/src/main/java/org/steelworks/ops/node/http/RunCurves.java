@@ -20,7 +20,8 @@ public final class RunCurves {
     public List<StepMetrics> points(JobView job) {
         MetricsHistory history;
         synchronized (histories) {
-            history = histories.computeIfAbsent(job.dir(), dir -> new MetricsHistory(Path.of(dir, RunFileReader.METRICS)));
+            history = histories.computeIfAbsent(
+                    job.dir(), dir -> new MetricsHistory(Path.of(dir, RunFileReader.METRICS)));
         }
         try {
             history.refresh();

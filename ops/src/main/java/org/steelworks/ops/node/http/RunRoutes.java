@@ -61,7 +61,7 @@ final class RunRoutes {
                         job -> {
                             RunFileReader.Part part =
                                     RunFileReader.read(Path.of(job.dir(), RunFileReader.LOG), offset, limit);
-                            return Answers.bytes(200, ContentTypes.TEXT_PLAIN_UTF8, part.bytes())
+                            return Responses.bytes(200, ContentTypes.TEXT_PLAIN_UTF8, part.bytes())
                                     .addHeader(RawHeader.create("X-Next-Offset", Long.toString(part.next())))
                                     .addHeader(RawHeader.create("X-Size", Long.toString(part.size())));
                         },
@@ -76,16 +76,16 @@ final class RunRoutes {
         return jobs.job(call.job()).thenApply(job -> {
             Path file = Path.of(job.dir(), RunFileReader.LOG);
             Source<EventStream.Event, NotUsed> events = Source.unfoldAsync(
-                            new Following(offset, false), cursor -> next(call, file, cursor))
+                            new LogCursor(offset, false), cursor -> next(call, file, cursor))
                     .mapConcat(lines -> lines);
             return EventStream.of(events);
         });
     }
 
-    private record Following(long offset, boolean ended) {}
+    private record LogCursor(long offset, boolean ended) {}
 
-    private CompletionStage<Optional<Pair<Following, List<EventStream.Event>>>> next(
-            Call call, Path file, Following cursor) {
+    private CompletionStage<Optional<Pair<LogCursor, List<EventStream.Event>>>> next(
+            Call call, Path file, LogCursor cursor) {
         if (cursor.ended()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
@@ -99,12 +99,12 @@ final class RunRoutes {
                                         .map(line -> new EventStream.Event(line.next(), "line", line.text()))
                                         .toList();
                                 long next = lines.get(lines.size() - 1).next();
-                                return emit(new Following(next, false), events);
+                                return emit(new LogCursor(next, false), events);
                             }
                             if (job.state().ended()) {
                                 String state = job.state().name().toLowerCase(Locale.ROOT);
                                 return emit(
-                                        new Following(cursor.offset(), true),
+                                        new LogCursor(cursor.offset(), true),
                                         List.of(new EventStream.Event(cursor.offset(), "end", state)));
                             }
                             Executor later = CompletableFuture.delayedExecutor(
@@ -115,8 +115,8 @@ final class RunRoutes {
                         blocking);
     }
 
-    private static CompletionStage<Optional<Pair<Following, List<EventStream.Event>>>> emit(
-            Following next, List<EventStream.Event> events) {
+    private static CompletionStage<Optional<Pair<LogCursor, List<EventStream.Event>>>> emit(
+            LogCursor next, List<EventStream.Event> events) {
         return CompletableFuture.completedFuture(Optional.of(Pair.create(next, events)));
     }
 
@@ -133,7 +133,7 @@ final class RunRoutes {
                                     points.add(StepMetricsJson.object(point));
                                 }
                             }
-                            return Answers.json(200, body);
+                            return Responses.json(200, body);
                         },
                         blocking);
     }
@@ -160,7 +160,7 @@ final class RunRoutes {
                                             ? offset
                                             : lines.get(lines.size() - 1).next());
                             body.put("ended", job.state().ended());
-                            return Answers.json(200, body);
+                            return Responses.json(200, body);
                         },
                         blocking);
     }

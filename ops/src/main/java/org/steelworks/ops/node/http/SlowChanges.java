@@ -54,15 +54,17 @@ final class SlowChanges {
         String preferences = call.header("Prefer").orElse("");
         boolean async = ASYNC.matcher(preferences).find();
         Matcher wait = WAIT.matcher(preferences);
-        long seconds = !async ? KEEP_ALIVE_INTERVAL.toSeconds() : wait.find() ? Math.min(MAX_WAIT_SECONDS, number(wait)) : 0;
+        long seconds =
+                !async ? KEEP_ALIVE_INTERVAL.toSeconds() : wait.find() ? Math.min(MAX_WAIT_SECONDS, number(wait)) : 0;
         return completesWithin(change.end(), seconds).thenCompose(done -> {
             if (done) {
-                return change.end().thenApply(value -> Answers.json(202, value));
+                return change.end().thenApply(value -> Responses.json(202, value));
             }
             HttpResponse pendingResponse = async
-                    ? Answers.json(202, json(change))
+                    ? Responses.json(202, json(change))
                     : whenDone(change.end()).withStatus(202);
-            return CompletableFuture.completedFuture(pendingResponse.addHeader(RawHeader.create("Location", location(change))));
+            return CompletableFuture.completedFuture(
+                    pendingResponse.addHeader(RawHeader.create("Location", location(change))));
         });
     }
 
@@ -121,7 +123,7 @@ final class SlowChanges {
                     "data.json in the job's folder lists the changes that were applied. Sending one of them"
                             + " again is refused");
         }
-        return Answers.json(200, json(change));
+        return Responses.json(200, json(change));
     }
 
     private static ObjectNode json(Change change) {

@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.Set;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.node.status.Attention;
-import org.steelworks.ops.node.status.AttentionWords;
+import org.steelworks.ops.node.status.Alert;
+import org.steelworks.ops.node.status.AlertMessages;
 import org.steelworks.ops.node.status.BuildRule;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.KnownNode;
@@ -76,17 +76,17 @@ final class StatusJson {
         return run == null ? null : run.secondsLeft(job);
     }
 
-    private static ArrayNode alerts(List<Attention> alerts) {
+    private static ArrayNode alerts(List<Alert> alerts) {
         ArrayNode out = JSON.arrayNode();
-        for (Attention alert : alerts) {
+        for (Alert alert : alerts) {
             ObjectNode entry = out.addObject()
                     .put("kind", alert.kind().key())
                     .put("severity", lowercaseName(alert.kind().severity()))
                     .put("subject", alert.subject())
                     .put("since", time(alert.sinceMs()))
-                    .put("message", AttentionWords.ENGLISH.sentence(alert))
+                    .put("message", AlertMessages.ENGLISH.sentence(alert))
                     .put("reason", alert.detail().english())
-                    .put("hint", AttentionWords.ENGLISH.advice(alert));
+                    .put("hint", AlertMessages.ENGLISH.advice(alert));
             ReasonJson.put(entry, alert.detail());
         }
         return out;
@@ -239,7 +239,7 @@ final class StatusJson {
             value = event(event);
         } else if (change.value() instanceof List<?> all) {
             value = change.subject() == StatusChange.Subject.ATTENTION
-                    ? alerts(all.stream().map(Attention.class::cast).toList())
+                    ? alerts(all.stream().map(Alert.class::cast).toList())
                     : members(all.stream().map(ClusterView.Member.class::cast).toList());
         }
         root.set("value", value);

@@ -95,7 +95,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
                 .thenCompose(earlier -> {
                     if (earlier.orElse(null) instanceof JobAnswer.Accepted existing) {
                         return CompletableFuture.completedFuture(
-                                accepted(existing, new RecipeCheck.Found(List.of(), List.of())));
+                                accepted(existing, new RecipeCheck.Result(List.of(), List.of())));
                     }
                     return authorized(call, request)
                             .exceptionally(refusal -> {
@@ -133,7 +133,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
      *     recipes.
      */
     private CompletionStage<HttpResponse> send(Request request, AllowedRecipe allowed, boolean knownKey) {
-        RecipeCheck.Found checkResult = checkFiles(request, allowed.folder());
+        RecipeCheck.Result checkResult = checkFiles(request, allowed.folder());
         if (!checkResult.missing().isEmpty() && !knownKey) {
             throw ErrorCode.FILES_MISSING.exception(String.join("\n", checkResult.missing()), "Nothing was submitted");
         }
@@ -141,7 +141,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
                 .thenApply(answer -> accepted((JobAnswer.Accepted) answer, checkResult));
     }
 
-    private RecipeCheck.Found checkFiles(Request request, Path folder) {
+    private RecipeCheck.Result checkFiles(Request request, Path folder) {
         try {
             return check.check(
                     request.text(), request.called(), folder, request.owner().confined());
@@ -158,7 +158,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
                 .exception();
     }
 
-    private static HttpResponse accepted(JobAnswer.Accepted accepted, RecipeCheck.Found checkResult) {
+    private static HttpResponse accepted(JobAnswer.Accepted accepted, RecipeCheck.Result checkResult) {
         ObjectNode body = StatusJson.job(accepted.job());
         if (accepted.created() && !checkResult.unchecked().isEmpty()) {
             checkResult.unchecked().forEach(body.putArray("unchecked")::add);
@@ -166,7 +166,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
         if (accepted.created() && !checkResult.examples().isEmpty()) {
             body.putArray("examples").addAll(checkResult.examples());
         }
-        return Answers.json(accepted.created() ? 202 : 200, body)
+        return Responses.json(accepted.created() ? 202 : 200, body)
                 .addHeader(RawHeader.create(
                         "Location", "/api/v1/jobs/" + accepted.job().id()));
     }

@@ -39,7 +39,7 @@ final class TokenDatabase {
     private boolean hasTables;
 
     /** The stored tokens: the unrevoked ones by hash, and the hashes of the revoked ones. */
-    record Known(Map<String, TokenEntry> valid, Set<String> revoked) {}
+    record Contents(Map<String, TokenEntry> valid, Set<String> revoked) {}
 
     /** An operation on a database connection. */
     @FunctionalInterface
@@ -59,7 +59,7 @@ final class TokenDatabase {
         return shared;
     }
 
-    Known read() throws SQLException {
+    Contents read() throws SQLException {
         return withConnection(connection -> {
             Map<String, TokenEntry> valid = new LinkedHashMap<>();
             Set<String> revoked = new HashSet<>();
@@ -88,7 +88,7 @@ final class TokenDatabase {
                                     rows.getLong(10)));
                 }
             }
-            return new Known(valid, revoked);
+            return new Contents(valid, revoked);
         });
     }
 
@@ -176,8 +176,8 @@ final class TokenDatabase {
                 ResultSet tables = metadata.getTables(null, null, inStoredCase(metadata, LAST_TABLE), null)) {
             if (tables.next()) {
                 for (String column : ADDED_COLUMNS.keySet()) {
-                    try (ResultSet found =
-                            metadata.getColumns(null, null, inStoredCase(metadata, "steel_tokens"), inStoredCase(metadata, column))) {
+                    try (ResultSet found = metadata.getColumns(
+                            null, null, inStoredCase(metadata, "steel_tokens"), inStoredCase(metadata, column))) {
                         if (!found.next()) {
                             statement.execute("ALTER TABLE steel_tokens ADD COLUMN IF NOT EXISTS " + column + " "
                                     + ADDED_COLUMNS.get(column) + " DEFAULT 0 NOT NULL");

@@ -42,7 +42,7 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         ArrayNode list = body.putArray("tokens");
         tokens.valid().forEach(entry -> list.add(json(entry)));
-        return CompletableFuture.completedFuture(Answers.json(200, body));
+        return CompletableFuture.completedFuture(Responses.json(200, body));
     }
 
     private CompletionStage<HttpResponse> create(Call call) {
@@ -66,15 +66,16 @@ record TokenRoutes(Tokens tokens, Executor blocking) {
         long uploadBytes = uploadBytes(body.path("upload_bytes"));
         String createdBy = call.principal().name();
         return runBlocking(() -> {
-            Tokens.Made issued = tokens.create(owner, role, validFor, createdBy, uploadBytes);
-            return Answers.json(201, json(issued.entry()).put("token", issued.token()))
+            Tokens.Issued issued = tokens.create(owner, role, validFor, createdBy, uploadBytes);
+            return Responses.json(201, json(issued.entry()).put("token", issued.token()))
                     .addHeader(RawHeader.create(
                             "Location", TOKENS + "/" + issued.entry().id()));
         });
     }
 
     private CompletionStage<HttpResponse> revoke(Call call) {
-        return runBlocking(() -> Answers.json(200, json(tokens.revoke(call.params().get("id")))));
+        return runBlocking(
+                () -> Responses.json(200, json(tokens.revoke(call.params().get("id")))));
     }
 
     private CompletionStage<HttpResponse> runBlocking(Work work) {

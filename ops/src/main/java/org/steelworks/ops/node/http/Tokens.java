@@ -48,7 +48,7 @@ public final class Tokens {
     public record Principal(String name, Role role, JobOwner owner) {}
 
     /** A newly created token. Its secret is not stored and cannot be shown again. */
-    record Made(String token, TokenEntry entry) {}
+    record Issued(String token, TokenEntry entry) {}
 
     private final TokenFile file;
     private final Clock clock;
@@ -80,8 +80,8 @@ public final class Tokens {
             return new Tokens(file, clock, random, stored);
         }
         Tokens tokens = new Tokens(file, clock, random, new TokenFile.Stored(secret(random), List.of()));
-        file.writeAdmin(
-                tokens.create(new JobOwner("admin", 0, 0), Role.ADMIN, null, null).token());
+        file.writeAdmin(tokens.create(new JobOwner("admin", 0, 0), Role.ADMIN, null, null)
+                .token());
         return tokens;
     }
 
@@ -130,7 +130,7 @@ public final class Tokens {
     }
 
     /** Makes a token with the default upload quota. */
-    Made create(JobOwner owner, Role role, Duration validFor, String madeBy) throws IOException {
+    Issued create(JobOwner owner, Role role, Duration validFor, String madeBy) throws IOException {
         return create(owner, role, validFor, madeBy, 0);
     }
 
@@ -143,7 +143,7 @@ public final class Tokens {
      * @param uploadBytes the upload quota, or 0 for the default
      * @throws ProblemException if the name is taken, there are too many tokens, or the database is unavailable
      */
-    synchronized Made create(JobOwner owner, Role role, Duration validFor, String madeBy, long uploadBytes)
+    synchronized Issued create(JobOwner owner, Role role, Duration validFor, String madeBy, long uploadBytes)
             throws IOException {
         String name = owner.name();
         List<TokenEntry> entries = new ArrayList<>(retained());
@@ -164,7 +164,7 @@ public final class Tokens {
         inDatabase(db -> db.add(entry));
         entries.add(entry);
         persist(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
-        return new Made(token, entry);
+        return new Issued(token, entry);
     }
 
     /**
@@ -220,10 +220,11 @@ public final class Tokens {
             return;
         }
         try {
-            TokenDatabase.Known contents = database.read();
+            TokenDatabase.Contents contents = database.read();
             List<TokenEntry> entries = new ArrayList<>();
             for (TokenEntry local : retained()) {
-                if (!contents.valid().containsKey(local.sha256()) && !contents.revoked().contains(local.sha256())) {
+                if (!contents.valid().containsKey(local.sha256())
+                        && !contents.revoked().contains(local.sha256())) {
                     TokenEntry added = local.madeBy() != null
                             ? local
                             : new TokenEntry(
@@ -292,7 +293,8 @@ public final class Tokens {
         return cookieOf(stored.pageKey(), Sha256.of(token));
     }
 
-    private Optional<Principal> find(TokenFile.Stored snapshot, Function<TokenEntry, String> credentialOf, String credential) {
+    private Optional<Principal> find(
+            TokenFile.Stored snapshot, Function<TokenEntry, String> credentialOf, String credential) {
         TokenEntry found = null;
         for (TokenEntry entry : snapshot.tokens()) {
             byte[] expected = credentialOf.apply(entry).getBytes(StandardCharsets.UTF_8);

@@ -96,7 +96,7 @@ final class UploadRoutes {
 
     private static HttpResponse answer(Work work, Call call) {
         try {
-            return Answers.json(200, work.answer(call));
+            return Responses.json(200, work.answer(call));
         } catch (UploadRefused e) {
             ErrorCode code =
                     switch (e.reason()) {
@@ -189,8 +189,8 @@ final class UploadRoutes {
         Path path = JsonBody.absolute(call.query().get("path"));
         return confinement
                 .check(call, () -> true, access -> access.reads().allows(path))
-                .thenCompose(
-                        allowed -> blocking(same -> describePath(same, path, allowed)).handle(call));
+                .thenCompose(allowed ->
+                        blocking(same -> describePath(same, path, allowed)).handle(call));
     }
 
     private ObjectNode describePath(Call call, Path path, boolean allowed) {

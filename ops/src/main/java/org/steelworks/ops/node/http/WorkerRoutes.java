@@ -43,7 +43,7 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
                         "no node named " + node + " is missing",
                         "Only a missing node can be dismissed; steel status lists them");
             }
-            return Answers.json(200, JsonNodeFactory.instance.objectNode().put("node", node));
+            return Responses.json(200, JsonNodeFactory.instance.objectNode().put("node", node));
         });
     }
 
@@ -59,7 +59,7 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
                 ErrorCode code = known.contains(name) ? ErrorCode.WORKER_REFUSED : ErrorCode.NO_SUCH_WORKER;
                 throw code.exception(answer.reason(), hint(code, known));
             }
-            return Answers.json(
+            return Responses.json(
                     202, JsonNodeFactory.instance.objectNode().put(field, name).put("reason", answer.reason()));
         });
     }

@@ -26,16 +26,16 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
     public sealed interface Command {}
 
     /** A preprocessing job on this node made progress. */
-    public record Cleaned(String job) implements Command {}
+    public record PreprocessingProgressed(String job) implements Command {}
 
     private record Changed(JobView job) implements Command {}
 
     /** The count reader of a preprocessing job, and the counts that are already recorded. */
-    private static final class Cleaning {
+    private static final class CountTracker {
         private final OperatorCounts counts;
         private List<OperatorCounts.Count> recorded = List.of();
 
-        Cleaning(Path dir) {
+        CountTracker(Path dir) {
             this.counts = new OperatorCounts(dir);
         }
     }
@@ -45,7 +45,7 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
     private final Map<String, Long> queuedMs = new HashMap<>();
     private final Map<String, JobState> states = new HashMap<>();
     private final Map<String, Path> dirs = new HashMap<>();
-    private final Map<String, Cleaning> trackers = new HashMap<>();
+    private final Map<String, CountTracker> trackers = new HashMap<>();
 
     private JobMeters(ActorContext<Command> context, Meters meters, Clock clock) {
         super(context);
@@ -64,7 +64,7 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Changed.class, this::onChanged)
-                .onMessage(Cleaned.class, this::onProgress)
+                .onMessage(PreprocessingProgressed.class, this::onProgress)
                 .build();
     }
 
@@ -90,17 +90,17 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
         return this;
     }
 
-    private Behavior<Command> onProgress(Cleaned progress) {
+    private Behavior<Command> onProgress(PreprocessingProgressed progress) {
         Path dir = dirs.get(progress.job());
         if (dir != null) {
-            trackers.computeIfAbsent(progress.job(), job -> new Cleaning(dir));
+            trackers.computeIfAbsent(progress.job(), job -> new CountTracker(dir));
             count(progress.job());
         }
         return this;
     }
 
     private void count(String job) {
-        Cleaning tracker = trackers.get(job);
+        CountTracker tracker = trackers.get(job);
         try {
             List<OperatorCounts.Count> current = tracker.counts.current();
             for (OperatorCounts.Count delta : OperatorCounts.deltas(tracker.recorded, current)) {

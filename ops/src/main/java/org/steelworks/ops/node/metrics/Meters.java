@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
-import org.steelworks.ops.node.status.Attention;
+import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.KnownNode;
 import org.steelworks.ops.node.status.RunFacts;
@@ -54,14 +54,14 @@ public final class Meters implements StepListener {
         }
     };
     private final AtomicReference<Map<String, StepMetrics>> lastSteps = new AtomicReference<>(Map.of());
-    private final Map<String, Effort> goodputByJob = new ConcurrentHashMap<>();
+    private final Map<String, Goodput> goodputByJob = new ConcurrentHashMap<>();
     private final Map<String, Double> nativeArrays = new ConcurrentHashMap<>();
     private final Map<String, ActorView> previousViews = new HashMap<>();
     private final Map<Tags, Work> work = new HashMap<>();
-    private final AtomicReference<PeerDoubt> peers = new AtomicReference<>();
+    private final AtomicReference<PeerSuspicion> peers = new AtomicReference<>();
 
     /** Tracks goodput: the fraction of a run's time spent on steps that were kept. */
-    private static final class Effort {
+    private static final class Goodput {
         private long beganNs = Long.MAX_VALUE;
         private double seconds;
 
@@ -96,14 +96,14 @@ public final class Meters implements StepListener {
     }
 
     /** Sets the source of the failure detector's phi values. */
-    public void peers(PeerDoubt suspicion) {
+    public void peers(PeerSuspicion suspicion) {
         peers.set(suspicion);
     }
 
     /** Records a stable step of a job's run. */
     @Override
     public void step(String job, StepMetrics metrics) {
-        goodputByJob.computeIfAbsent(job, key -> new Effort()).recordWork(metrics.seconds(), System.nanoTime());
+        goodputByJob.computeIfAbsent(job, key -> new Goodput()).recordWork(metrics.seconds(), System.nanoTime());
         Counter.builder("steel.train.tokens")
                 .description("Tokens trained in stable steps")
                 .tags("job", job)
@@ -230,11 +230,13 @@ public final class Meters implements StepListener {
             unreachable += member.reachable() ? 0 : 1;
         }
         setGauge("steel.cluster.members", "Members of the cluster", members);
-        setGauge("steel.cluster.unreachable", "Members whose heartbeats are missing", Map.of(Tags.empty(), unreachable));
+        setGauge(
+                "steel.cluster.unreachable", "Members whose heartbeats are missing", Map.of(Tags.empty(), unreachable));
         double lost = snapshot.missing().stream()
                 .filter(node -> node.state() == KnownNode.State.LOST)
                 .count();
-        setGauge("steel.cluster.lost", "Nodes that disappeared without leaving the cluster", Map.of(Tags.empty(), lost));
+        setGauge(
+                "steel.cluster.lost", "Nodes that disappeared without leaving the cluster", Map.of(Tags.empty(), lost));
         Map<Tags, Double> jobs = new HashMap<>();
         for (JobState state : JobState.values()) {
             jobs.put(Tags.of("state", word(state)), 0.0);
@@ -258,14 +260,14 @@ public final class Meters implements StepListener {
         setGauge("steel.workers", "Workers by node and state", workers);
     }
 
-    private void alerts(List<Attention> alerts) {
+    private void alerts(List<Alert> alerts) {
         Map<Tags, Double> kinds = new HashMap<>();
-        for (Attention.Kind kind : Attention.Kind.values()) {
+        for (Alert.Kind kind : Alert.Kind.values()) {
             kinds.put(kind(kind), 0.0);
         }
         alerts.forEach(alert -> kinds.merge(kind(alert.kind()), 1.0, Double::sum));
         setGauge("steel.attention", "Problems that need an operator's attention now", kinds);
-        PeerDoubt suspicion = peers.get();
+        PeerSuspicion suspicion = peers.get();
         Map<Tags, Double> phi = new HashMap<>();
         if (suspicion != null) {
             suspicion.phi().forEach((peer, value) -> phi.put(Tags.of("peer", peer), value));
@@ -273,7 +275,7 @@ public final class Meters implements StepListener {
         setGauge("steel.failure.detector.phi", "Failure detector's suspicion level (phi) for a peer", phi);
     }
 
-    private static Tags kind(Attention.Kind kind) {
+    private static Tags kind(Alert.Kind kind) {
         return Tags.of("kind", kind.key(), "severity", word(kind.severity()));
     }
 
@@ -344,7 +346,11 @@ public final class Meters implements StepListener {
         Work sum = work.computeIfAbsent(tags, key -> {
             Work created = new Work();
             FunctionTimer.builder(
-                            "steel.actor.processing", created, totals -> totals.count, totals -> totals.seconds, TimeUnit.SECONDS)
+                            "steel.actor.processing",
+                            created,
+                            totals -> totals.count,
+                            totals -> totals.seconds,
+                            TimeUnit.SECONDS)
                     .description("Messages that actors handled, and the time they took")
                     .tags(key)
                     .register(registry);

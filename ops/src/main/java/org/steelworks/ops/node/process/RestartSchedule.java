@@ -27,7 +27,7 @@ record RestartSchedule(long initialDelayMs, long maxDelayMs, long stableUptimeMs
      * @param failure a one-sentence description, identical for identical failures
      * @param wasUp whether the process had reported that it was up
      */
-    record End(String failure, boolean wasUp, long uptimeMs) {}
+    record Exit(String failure, boolean wasUp, long uptimeMs) {}
 
     /**
      * The recent exits.
@@ -46,7 +46,7 @@ record RestartSchedule(long initialDelayMs, long maxDelayMs, long stableUptimeMs
      */
     record Decision(boolean restart, long pauseMs, History history) {}
 
-    Decision decide(History history, End exit) {
+    Decision decide(History history, Exit exit) {
         int rapidExits = exit.uptimeMs() >= stableUptimeMs ? 1 : history.rapid() + 1;
         boolean repeated = !exit.wasUp() && exit.failure().equals(history.failure());
         int identicalFailures = exit.wasUp() ? 0 : repeated ? history.same() + 1 : 1;

@@ -15,7 +15,7 @@ final class SlotClaim {
     static final long ORPHAN_NS = 30_000_000_000L;
 
     /** What to do with a claim. */
-    enum Answer {
+    enum Decision {
         TAKE,
         TAKE_OVER,
         BUSY
@@ -37,9 +37,9 @@ final class SlotClaim {
         this.runsMayMove = runsMayMove;
     }
 
-    Answer decide(SlotProtocol.Claim requested, long nowNs) {
+    Decision decide(SlotProtocol.Claim requested, long nowNs) {
         if (setup == null || serves(requested.setup().run())) {
-            return Answer.TAKE;
+            return Decision.TAKE;
         }
         if (coordinator == null && !orphan) {
             // Start the timeout only now. The coordinator could not renew its claim while the node was outside the
@@ -47,7 +47,7 @@ final class SlotClaim {
             orphan = true;
             orphanedAtNs = nowNs;
         }
-        return orphan && nowNs - orphanedAtNs >= ORPHAN_NS ? Answer.TAKE_OVER : Answer.BUSY;
+        return orphan && nowNs - orphanedAtNs >= ORPHAN_NS ? Decision.TAKE_OVER : Decision.BUSY;
     }
 
     void take(SlotProtocol.Claim requested) {

@@ -149,7 +149,7 @@ final class SlotProcess {
             String advice = ProcessLimits.advice(e);
             String reason = advice.isEmpty() ? String.valueOf(e.getMessage()) : advice;
             scheduleRestart(
-                    new RestartSchedule.End("its process cannot be started: " + reason, false, 0),
+                    new RestartSchedule.Exit("its process cannot be started: " + reason, false, 0),
                     ReasonCode.PROCESS_NOT_STARTED.of(reason));
             return;
         }
@@ -161,7 +161,8 @@ final class SlotProcess {
 
     private void watchProcess() {
         long watchedIncarnation = incarnation;
-        context.pipeToSelf(process.ended(), (code, failure) -> new Ended(watchedIncarnation, failure == null ? code : -1));
+        context.pipeToSelf(
+                process.ended(), (code, failure) -> new Ended(watchedIncarnation, failure == null ? code : -1));
         timers.startSingleTimer(UP_TIMER, new NotUp(watchedIncarnation), STARTUP_TIMEOUT);
     }
 
@@ -246,10 +247,10 @@ final class SlotProcess {
         processRef = null;
         processActor = null;
         String kind = killedBecause.isEmpty() ? WorkerProcess.kind(ended.exitCode()) : killedBecause.english();
-        scheduleRestart(new RestartSchedule.End(kind, wasUp, uptimeMs), reason);
+        scheduleRestart(new RestartSchedule.Exit(kind, wasUp, uptimeMs), reason);
     }
 
-    private void scheduleRestart(RestartSchedule.End end, Reason reason) {
+    private void scheduleRestart(RestartSchedule.Exit end, Reason reason) {
         RestartSchedule.Decision decision = schedule.decide(history, end);
         history = decision.history();
         lastFailure = decision.restart()
@@ -297,8 +298,7 @@ final class SlotProcess {
             return;
         }
         kept.keep(
-                worker.slot(),
-                new KeptWorkers.Kept(process, processActor, starts, claim.setup(), claim.usesCopies()));
+                worker.slot(), new KeptWorkers.Kept(process, processActor, starts, claim.setup(), claim.usesCopies()));
     }
 
     void end() {

@@ -189,12 +189,12 @@ final class SlotRun {
     }
 
     private void onClaim(SlotProtocol.Claim request) {
-        SlotClaim.Answer answer = claim.decide(request, System.nanoTime());
-        if (answer == SlotClaim.Answer.BUSY) {
+        SlotClaim.Decision answer = claim.decide(request, System.nanoTime());
+        if (answer == SlotClaim.Decision.BUSY) {
             claim.refuse(request);
             return;
         }
-        if (answer == SlotClaim.Answer.TAKE_OVER) {
+        if (answer == SlotClaim.Decision.TAKE_OVER) {
             leave("run " + request.setup().run()
                     + " takes the slot, because the previous coordinator has been gone too long");
         } else if (claim.isOutdatedBy(request.setup())) {

@@ -49,7 +49,10 @@ final class SlotTransfers {
     void fetched(Throwable failure) {
         fetching = false;
         if (failure != null) {
-            LOG.warn("worker {}: the files that its run starts from cannot be copied: {}", worker, causeMessage(failure));
+            LOG.warn(
+                    "worker {}: the files that its run starts from cannot be copied: {}",
+                    worker,
+                    causeMessage(failure));
         }
     }
 

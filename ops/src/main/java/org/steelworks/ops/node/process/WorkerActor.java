@@ -61,14 +61,14 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private record DrainAgain() implements Command {}
 
     /** Receives the slot's status. */
-    interface Reports {
+    interface StatusListener {
         /** Called on the actor's thread after each change. Must not block. */
         void changed(SlotStatus status);
     }
 
     private final KeptWorkers kept;
     private final WorkerId worker;
-    private final Reports listener;
+    private final StatusListener listener;
     private final TimerScheduler<Command> timers;
     private final ActorRef<SlotProtocol.ToSlot> slot;
     private final SlotClaim claim;
@@ -85,7 +85,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             boolean drained,
             RestartSchedule schedule,
             Clock clock,
-            Reports listener) {
+            StatusListener listener) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new WorkerActor(
                 context, settings, streams, kept, copies, slot, drained, schedule, clock, listener, timers)));
     }
@@ -100,7 +100,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             boolean drained,
             RestartSchedule schedule,
             Clock clock,
-            Reports listener,
+            StatusListener listener,
             TimerScheduler<Command> timers) {
         super(context);
         this.kept = kept;

@@ -27,7 +27,8 @@ public final class WorkerProcess {
     private final long startedNs;
     private final long oomKillsAtStart = MemoryKills.kernelKillCount();
 
-    private WorkerProcess(ChildProcess process, WorkerCommand command, long logOffset, long incarnation, long startedNs) {
+    private WorkerProcess(
+            ChildProcess process, WorkerCommand command, long logOffset, long incarnation, long startedNs) {
         this.process = process;
         this.command = command;
         this.logOffset = logOffset;

@@ -49,7 +49,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     private record KillOld() implements Command {}
 
-    private record Wished(WorkerControl.Wish request) implements Command {}
+    private record ControlRequest(WorkerControl.Wish request) implements Command {}
 
     private final WorkerSettings settings;
     private final WorkerStreams streams;
@@ -117,8 +117,11 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         this.copies = new RunCopies(context.getSystem(), settings.dir().resolve("copies"), kept.anyInRun());
         this.mark = new DrainMark(settings.dir());
         this.drained = mark.isSet();
-        ActorRef<WorkerControl.Wish> controlAdapter = context.messageAdapter(WorkerControl.Wish.class, Wished::new);
-        context.getSystem().receptionist().tell(Receptionist.register(WorkerControl.key(settings.node()), controlAdapter));
+        ActorRef<WorkerControl.Wish> controlAdapter =
+                context.messageAdapter(WorkerControl.Wish.class, ControlRequest::new);
+        context.getSystem()
+                .receptionist()
+                .tell(Receptionist.register(WorkerControl.key(settings.node()), controlAdapter));
         awaitLeftovers();
     }
 
@@ -129,7 +132,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
                 .onMessage(KillOld.class, this::onKillOld)
                 .onMessage(Changed.class, this::onChanged)
                 .onMessage(KillWorker.class, this::onKillWorker)
-                .onMessage(Wished.class, this::onControlRequest)
+                .onMessage(ControlRequest.class, this::onControlRequest)
                 .build();
     }
 
@@ -141,8 +144,8 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
                     .getLog()
                     .info("waiting for {} workers left over from this node's previous process", leftovers.size());
         }
-        CompletionStage<Void> gone =
-                CompletableFuture.allOf(leftovers.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new));
+        CompletionStage<Void> gone = CompletableFuture.allOf(
+                leftovers.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new));
         getContext().pipeToSelf(gone, (done, failure) -> new OldGone(failure));
         timers.startSingleTimer(new KillOld(), LEFTOVER_EXIT_TIMEOUT);
     }
@@ -212,7 +215,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     // ---- operator requests
 
-    private Behavior<Command> onControlRequest(Wished message) {
+    private Behavior<Command> onControlRequest(ControlRequest message) {
         if (message.request() instanceof WorkerControl.Restart restart) {
             restart.replyTo().tell(restart(restart.worker()));
         } else if (message.request() instanceof WorkerControl.Drain drain) {

@@ -28,7 +28,7 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
     /** Internal messages only: timer ticks and receptionist listings. */
     public sealed interface Command {}
 
-    private record Look() implements Command {}
+    private record Tick() implements Command {}
 
     private record Boards(Set<ActorRef<StatusBoard.Command>> actors) implements Command {}
 
@@ -48,7 +48,7 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
 
     public static Behavior<Command> create(ActorHealth health) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
+            timers.startTimerWithFixedDelay(new Tick(), POLL_INTERVAL);
             return new ActorHealthReporter(context, health);
         }));
     }
@@ -56,7 +56,7 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Look.class, this::onTick)
+                .onMessage(Tick.class, this::onTick)
                 .onMessage(Boards.class, this::onBoards)
                 .build();
     }
@@ -71,7 +71,7 @@ public final class ActorHealthReporter extends AbstractBehavior<ActorHealthRepor
         return this;
     }
 
-    private Behavior<Command> onTick(Look tick) {
+    private Behavior<Command> onTick(Tick tick) {
         health.statsByPath().forEach((path, pulse) -> {
             ActorView view = pulse.view(path, mailboxes.length(path), mailboxes.oldestMs(path));
             if (shouldReport(lastReported.get(path), view)) {

@@ -122,7 +122,7 @@ final class BoardHistory {
             long nowMs) {
         Map<String, Integer> recentExits = new HashMap<>();
         workerExits.values().forEach(exits -> {
-            while (!exits.isEmpty() && nowMs - exits.getFirst() > AttentionRule.RESTARTS_WITHIN_MS) {
+            while (!exits.isEmpty() && nowMs - exits.getFirst() > AlertRule.RESTARTS_WITHIN_MS) {
                 exits.removeFirst();
             }
         });

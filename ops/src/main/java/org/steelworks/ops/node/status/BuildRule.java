@@ -23,8 +23,9 @@ public final class BuildRule {
                 .filter(Objects::nonNull)
                 .findFirst();
         Set<String> others = new HashSet<>();
-        build.ifPresent(controlBuild ->
-                nodes.stream().filter(node -> !controlBuild.equals(node.build())).forEach(node -> others.add(node.node())));
+        build.ifPresent(controlBuild -> nodes.stream()
+                .filter(node -> !controlBuild.equals(node.build()))
+                .forEach(node -> others.add(node.node())));
         return others;
     }
 }

@@ -9,13 +9,13 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
- * The input of {@link AttentionRule}.
+ * The input of {@link AlertRule}.
  *
  * @param scheduler the job scheduler's latest report
  * @param refused the nodes that the cluster refuses to admit
  * @param missing the nodes that are not members although they never left
  * @param unreachableMs when each member became unreachable, by address
- * @param workerExits the number of process exits within {@link AttentionRule#RESTARTS_WITHIN_MS}, by worker
+ * @param workerExits the number of process exits within {@link AlertRule#RESTARTS_WITHIN_MS}, by worker
  * @param refusedWorkers the nodes whose workers a run has excluded
  * @param slowWorkers the workers and feeds that slow down their runs
  * @param mirrors the failing mirrors, by job

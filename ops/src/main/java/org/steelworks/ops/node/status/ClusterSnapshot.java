@@ -32,7 +32,7 @@ public record ClusterSnapshot(
         List<RunEvent> events,
         List<NodeFigures> nodes,
         Map<String, RunFacts> runs,
-        List<Attention> alerts,
+        List<Alert> alerts,
         List<KnownNode> missing) {
     public ClusterSnapshot {
         members = List.copyOf(members);
@@ -47,7 +47,7 @@ public record ClusterSnapshot(
     }
 
     /** Returns a copy with a new time and new alerts. */
-    ClusterSnapshot at(long nowMs, List<Attention> currentAlerts) {
+    ClusterSnapshot at(long nowMs, List<Alert> currentAlerts) {
         return new ClusterSnapshot(
                 nowMs, changeId, members, workers, jobs, actors, events, nodes, runs, currentAlerts, missing);
     }

@@ -92,7 +92,12 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
      * @param listener receives each sample, on the actor's thread
      */
     public static Behavior<Command> create(
-            String node, Path dir, int controlNodes, ProductVersion version, Clock clock, Consumer<NodeFigures> listener) {
+            String node,
+            Path dir,
+            int controlNodes,
+            ProductVersion version,
+            Clock clock,
+            Consumer<NodeFigures> listener) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Read(), Duration.ZERO, SAMPLE_INTERVAL);
             return new NodeReader(context, node, dir, controlNodes, version, clock, listener);

@@ -53,7 +53,9 @@ public record RunFacts(
      */
     RunFacts withView(JobView before, JobView job, long nowMs) {
         boolean sameState = before != null && before.state() == job.state();
-        boolean sameWait = sameState && !waitReason(job).isEmpty() && withoutNumbers(waitReason(job)).equals(withoutNumbers(waitReason(before)));
+        boolean sameWait = sameState
+                && !waitReason(job).isEmpty()
+                && withoutNumbers(waitReason(job)).equals(withoutNumbers(waitReason(before)));
         long waitingSinceMs = waitReason(job).isEmpty() ? 0 : sameWait ? waitMs : nowMs;
         boolean starting = checkpointMs == 0 && stepMs == 0 && job.state() != JobState.STOPPING;
         long savedStep = starting ? job.step() : checkpointStep;
@@ -86,10 +88,13 @@ public record RunFacts(
                     failure,
                     signs);
         }
-        double latestStepSeconds = first || job.step() < step ? Double.NaN : (nowMs - stepMs) / 1000.0 / (job.step() - step);
+        double latestStepSeconds =
+                first || job.step() < step ? Double.NaN : (nowMs - stepMs) / 1000.0 / (job.step() - step);
         double mean = Double.isNaN(latestStepSeconds)
                 ? stepSeconds
-                : Double.isNaN(stepSeconds) ? latestStepSeconds : stepSeconds + SMOOTHING * (latestStepSeconds - stepSeconds);
+                : Double.isNaN(stepSeconds)
+                        ? latestStepSeconds
+                        : stepSeconds + SMOOTHING * (latestStepSeconds - stepSeconds);
         return new RunFacts(
                 sameState ? sinceMs : nowMs,
                 job.step(),
@@ -111,9 +116,20 @@ public record RunFacts(
             // An unscheduled checkpoint, such as one before a restart, must not shorten the interval. A gap caused by
             // failed checkpoints must not lengthen it.
             boolean intervalMeasurable = checkpointMs != 0 && failingMs == 0;
-            long interval = intervalMeasurable ? Math.max(checkpointEvery, eventStep - checkpointStep) : checkpointEvery;
+            long interval =
+                    intervalMeasurable ? Math.max(checkpointEvery, eventStep - checkpointStep) : checkpointEvery;
             return new RunFacts(
-                    sinceMs, step, stepMs, stepSeconds, waitMs, event.timeMs(), eventStep, interval, 0, Reason.NONE, signs);
+                    sinceMs,
+                    step,
+                    stepMs,
+                    stepSeconds,
+                    waitMs,
+                    event.timeMs(),
+                    eventStep,
+                    interval,
+                    0,
+                    Reason.NONE,
+                    signs);
         } else if (event.type().equals("checkpoint_failed")) {
             return new RunFacts(
                     sinceMs,

@@ -100,7 +100,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     record Subscribe(long after, ActorRef<StatusChange> subscriber) implements Command {}
 
     /** A timer tick that re-evaluates the alerts, because some are caused by the absence of updates. */
-    private record Look() implements Command {}
+    private record Tick() implements Command {}
 
     private record Noticed(SchedulerNotice notice) implements Command {}
 
@@ -127,7 +127,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private ClusterView members = new ClusterView(List.of());
     private long changeId;
     private ClusterSnapshot snapshot;
-    private List<Attention> alerts = List.of();
+    private List<Alert> alerts = List.of();
 
     private StatusBoard(ActorContext<Command> context, Clock clock, String node, Path dir) {
         super(context);
@@ -156,7 +156,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     /** The board of the control node {@code node}, whose folder is {@code dir}. */
     public static Behavior<Command> create(Clock clock, String node, Path dir) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Look(), TICK_INTERVAL);
+            timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
             timers.startTimerWithFixedDelay(new Share(), SHARE_INTERVAL);
             return new StatusBoard(context, clock, node, dir);
         }));
@@ -177,7 +177,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .onMessage(JobChanged.class, this::onJobChanged)
                 .onMessage(RunHappened.class, this::onRunHappened)
                 .onMessage(NodeRead.class, this::onNodeRead)
-                .onMessage(Look.class, this::onTick)
+                .onMessage(Tick.class, this::onTick)
                 .onMessage(NodesKnown.class, this::onNodesKnown)
                 .onMessage(Dismiss.class, this::onDismiss)
                 .onMessage(Boards.class, this::onBoards)
@@ -226,7 +226,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onDismiss(Dismiss dismiss) {
         boolean dismissed = roster.dismiss(dismiss.node());
-        onTick(new Look());
+        onTick(new Tick());
         dismiss.replyTo().tell(dismissed);
         return this;
     }
@@ -296,13 +296,13 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return this;
     }
 
-    private Behavior<Command> onTick(Look tick) {
+    private Behavior<Command> onTick(Tick tick) {
         updateRoster();
         if (rosterUnshared) {
             shareRoster();
         }
-        List<Attention> before = alerts;
-        List<Attention> now = alerts();
+        List<Alert> before = alerts;
+        List<Alert> now = alerts();
         alerts = now;
         if (!alertKeys(now).equals(alertKeys(before))) {
             publish(Subject.ATTENTION, "", now);
@@ -310,13 +310,13 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return this;
     }
 
-    private static List<String> alertKeys(List<Attention> alerts) {
+    private static List<String> alertKeys(List<Alert> alerts) {
         return alerts.stream()
                 .map(alert -> alert.kind() + alert.subject() + alert.detail())
                 .toList();
     }
 
-    private List<Attention> alerts() {
+    private List<Alert> alerts() {
         long now = clock.millis();
         ClusterFacts facts = history.facts(
                 members.members(),
@@ -326,7 +326,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 workers.sorted(Comparator.comparing(WorkerView::id)),
                 jobs.inOrder(),
                 now);
-        return AttentionRule.withOriginalStartTimes(alerts, AttentionRule.decide(facts, now));
+        return AlertRule.withOriginalStartTimes(alerts, AlertRule.decide(facts, now));
     }
 
     private Behavior<Command> onActorChanged(ActorChanged changed) {

@@ -32,7 +32,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
 
     sealed interface Message {}
 
-    private record Asked(RunCommand command) implements Message {}
+    private record WrappedCommand(RunCommand command) implements Message {}
 
     private record Progress(String sentence) implements Message {}
 
@@ -48,7 +48,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
     static Behavior<RunCommand> launch(DownloadRequest request, HubSettings settings) {
         Behavior<Message> behavior = Behaviors.setup(context -> new DownloadingRun(context, request, settings));
         return Behaviors.transformMessages(
-                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
+                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, WrappedCommand::new));
     }
 
     private DownloadingRun(ActorContext<Message> context, DownloadRequest request, HubSettings settings) {
@@ -91,7 +91,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Asked.class, this::onCommand)
+                .onMessage(WrappedCommand.class, this::onCommand)
                 .onMessage(Progress.class, this::onProgress)
                 .onMessage(Downloaded.class, this::onDownloaded)
                 .onSignal(Terminated.class, this::onRunGone)
@@ -102,7 +102,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
                 .build();
     }
 
-    private Behavior<Message> onCommand(Asked wrapped) {
+    private Behavior<Message> onCommand(WrappedCommand wrapped) {
         RunCommand command = wrapped.command();
         if (run != null) {
             run.tell(command);

@@ -32,7 +32,7 @@ import org.steelworks.ops.node.process.WorkerSettings;
 import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.node.status.ActorHealthReporter;
-import org.steelworks.ops.node.status.BoardPost;
+import org.steelworks.ops.node.status.BoardBroadcaster;
 import org.steelworks.ops.platform.health.ActorHealth;
 
 /**
@@ -71,7 +71,8 @@ public final class JoinedNode implements AutoCloseable {
             WorkerStreams streams = new WorkerStreams();
             KeptWorkers kept = new KeptWorkers();
             return new JoinedNode(
-                    Node.start(settings, incarnation -> guardian(config, settings, started, streams, kept, incarnation)),
+                    Node.start(
+                            settings, incarnation -> guardian(config, settings, started, streams, kept, incarnation)),
                     feed,
                     kept);
         } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
@@ -97,9 +98,11 @@ public final class JoinedNode implements AutoCloseable {
             Clock clock = Clock.systemUTC();
             ActorHealth health = new ActorHealth(settings.name(), clock);
             context.spawn(ActorHealthReporter.create(health), "actor-health");
-            ActorRef<BoardPost.Command> broadcaster = context.spawn(BoardPost.create(), "board-post");
+            ActorRef<BoardBroadcaster.Command> broadcaster = context.spawn(BoardBroadcaster.create(), "board-post");
             context.spawn(
-                    NodeGuardian.reader(config, settings, clock, broadcaster), "node-reader", DispatcherSelector.blocking());
+                    NodeGuardian.reader(config, settings, clock, broadcaster),
+                    "node-reader",
+                    DispatcherSelector.blocking());
             if (settings.roles().contains("data")) {
                 context.spawn(unitHost(config, health, null), "unit-host");
                 context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props());
@@ -132,9 +135,10 @@ public final class JoinedNode implements AutoCloseable {
             WorkerStreams streams,
             KeptWorkers kept,
             Clock clock,
-            ActorRef<BoardPost.Command> broadcaster,
+            ActorRef<BoardBroadcaster.Command> broadcaster,
             int incarnation) {
-        BoardNews reporter = new BoardNews(update -> broadcaster.tell(new BoardPost.Tell(update)), job -> {}, new Meters(), clock);
+        StatusReporter reporter = new StatusReporter(
+                update -> broadcaster.tell(new BoardBroadcaster.Broadcast(update)), job -> {}, new Meters(), clock);
         WorkerSettings workers = NodeWorkers.settings(
                 config,
                 settings,

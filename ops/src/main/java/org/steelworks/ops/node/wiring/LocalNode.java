@@ -84,7 +84,7 @@ public final class LocalNode implements AutoCloseable {
     private final Node node;
     private final KeptWorkers kept;
     private final Tokens tokens;
-    private final SlotBook slots;
+    private final SlotTracker slots;
     private final AtomicReference<Started> started;
     private final AtomicBoolean suspended = new AtomicBoolean();
 
@@ -99,7 +99,7 @@ public final class LocalNode implements AutoCloseable {
             Node node,
             KeptWorkers kept,
             Tokens tokens,
-            SlotBook slots,
+            SlotTracker slots,
             AtomicReference<Started> started) {
         this.feed = feed;
         this.node = node;
@@ -133,7 +133,8 @@ public final class LocalNode implements AutoCloseable {
             throw closeAfterFailure(
                     opened,
                     new NodeFailure(
-                            "the node did not start within " + START_TIMEOUT.toSeconds() + " s: is this machine very busy?",
+                            "the node did not start within " + START_TIMEOUT.toSeconds()
+                                    + " s: is this machine very busy?",
                             e));
         } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
             throw closeAfterFailure(opened, new NodeFailure(e.getMessage(), e));
@@ -147,7 +148,7 @@ public final class LocalNode implements AutoCloseable {
         Tokens tokens = Tokens.open(settings.dir(), Clock.systemUTC(), new SecureRandom());
         CompletableFuture<Started> ready = new CompletableFuture<>();
         AtomicReference<Started> started = new AtomicReference<>();
-        SlotBook slots = new SlotBook(options.slots());
+        SlotTracker slots = new SlotTracker(options.slots());
         KeptWorkers kept = new KeptWorkers();
         opened.push(kept);
         NodeGuardian guardian = new NodeGuardian(
@@ -226,7 +227,10 @@ public final class LocalNode implements AutoCloseable {
     /** Asks the job scheduler, with a custom timeout. */
     JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration timeout) {
         return join(AskPattern.<JobScheduler.Command, JobAnswer>ask(
-                started.get().scheduler(), command::apply, timeout, node.system().scheduler()));
+                started.get().scheduler(),
+                command::apply,
+                timeout,
+                node.system().scheduler()));
     }
 
     /** Returns the failure if all of this node's slots are given up, and otherwise an empty string. */

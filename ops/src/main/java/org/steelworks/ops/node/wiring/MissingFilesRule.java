@@ -14,7 +14,7 @@ import org.steelworks.ops.node.http.RecipeCheck;
  * @param hasOtherControlNodes whether there are other control nodes
  */
 record MissingFilesRule(String node, boolean hasOtherNodes, boolean hasOtherControlNodes) {
-    RecipeCheck.Found decide(List<RecipeFiles.Missing> missingFiles) {
+    RecipeCheck.Result decide(List<RecipeFiles.Missing> missingFiles) {
         List<String> missing = new ArrayList<>();
         List<String> unchecked = new ArrayList<>();
         for (RecipeFiles.Missing file : missingFiles) {
@@ -26,6 +26,6 @@ record MissingFilesRule(String node, boolean hasOtherNodes, boolean hasOtherCont
                 missing.add(problem.place() + ": " + description + ". " + problem.hint());
             }
         }
-        return new RecipeCheck.Found(missing, unchecked);
+        return new RecipeCheck.Result(missing, unchecked);
     }
 }

@@ -200,7 +200,8 @@ public final class NodeFile {
     /** The startup options for a control node. */
     public LocalNode.Options options() {
         Map<String, Object> values = new HashMap<>();
-        overrides.entrySet()
+        overrides
+                .entrySet()
                 .forEach(entry -> values.put(entry.getKey(), entry.getValue().unwrapped()));
         return new LocalNode.Options(
                 settings.dir(),

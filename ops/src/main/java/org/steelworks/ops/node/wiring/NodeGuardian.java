@@ -30,14 +30,14 @@ import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.metrics.JobMeters;
 import org.steelworks.ops.node.metrics.LetterCounter;
 import org.steelworks.ops.node.metrics.Meters;
-import org.steelworks.ops.node.metrics.PeerDoubt;
+import org.steelworks.ops.node.metrics.PeerSuspicion;
 import org.steelworks.ops.node.metrics.RemoteTraffic;
 import org.steelworks.ops.node.process.KeptWorkers;
 import org.steelworks.ops.node.process.WorkerSettings;
 import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.node.status.ActorHealthReporter;
-import org.steelworks.ops.node.status.BoardPost;
+import org.steelworks.ops.node.status.BoardBroadcaster;
 import org.steelworks.ops.node.status.NodeReader;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.platform.child.ChildTasks;
@@ -51,7 +51,7 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.transfer.standby.CatchUp;
 import org.steelworks.ops.transfer.standby.JobsFolderHost;
 import org.steelworks.ops.transfer.standby.Standby;
-import org.steelworks.ops.transfer.standby.StandbyBook;
+import org.steelworks.ops.transfer.standby.StandbyTracker;
 
 /**
  * The composition root that spawns the actors of a node's actor system.
@@ -68,7 +68,7 @@ record NodeGuardian(
         Tokens tokens,
         WorkerStreams streams,
         KeptWorkers kept,
-        SlotBook slots,
+        SlotTracker slots,
         AtomicBoolean holdsJobs,
         CompletableFuture<LocalNode.Started> ready,
         AtomicReference<LocalNode.Started> newest) {
@@ -104,14 +104,14 @@ record NodeGuardian(
                         StatusBoard.create(clock, settings.name(), settings.dir())),
                 "status-board",
                 ActorHealth.props());
-        ActorRef<BoardPost.Command> broadcaster = context.spawn(BoardPost.create(), "board-post");
-        meters.peers(new PeerDoubt(system));
+        ActorRef<BoardBroadcaster.Command> broadcaster = context.spawn(BoardBroadcaster.create(), "board-post");
+        meters.peers(new PeerSuspicion(system));
         RemoteTraffic.ID.get(system).recordTo(meters);
         ActorRef<JobMeters.Command> jobMeters =
                 context.spawn(JobMeters.create(meters, clock), "job-meters", DispatcherSelector.blocking());
-        BoardNews reporter = new BoardNews(
-                update -> broadcaster.tell(new BoardPost.Tell(update)),
-                job -> jobMeters.tell(new JobMeters.Cleaned(job)),
+        StatusReporter reporter = new StatusReporter(
+                update -> broadcaster.tell(new BoardBroadcaster.Broadcast(update)),
+                job -> jobMeters.tell(new JobMeters.PreprocessingProgressed(job)),
                 meters,
                 clock);
         context.spawn(reader(config, settings, clock, broadcaster), "node-reader", DispatcherSelector.blocking());
@@ -137,8 +137,8 @@ record NodeGuardian(
                 context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props()),
                 settings.name(),
                 NodeFeed.joinable(settings));
-        StandbyBook standbyTracker = new StandbyBook(settings.jobs().dir(), System::nanoTime);
-        TrainingLauncher.Surroundings surroundings = new TrainingLauncher.Surroundings(
+        StandbyTracker standbyTracker = new StandbyTracker(settings.jobs().dir(), System::nanoTime);
+        TrainingLauncher.NodeServices surroundings = new TrainingLauncher.NodeServices(
                 feeds,
                 reporter::run,
                 clock,
@@ -182,7 +182,7 @@ record NodeGuardian(
     }
 
     /** Sets up the replication of runs between control nodes that do not share a jobs folder. */
-    private Function<Path, Copies> copies(ActorContext<Void> context, StandbyBook standbyTracker) {
+    private Function<Path, Copies> copies(ActorContext<Void> context, StandbyTracker standbyTracker) {
         if (!settings.jobs().copied()) {
             return run -> Copies.NONE;
         }
@@ -198,7 +198,7 @@ record NodeGuardian(
      * log lines.
      */
     static Behavior<NodeReader.Command> reader(
-            Config config, NodeSettings settings, Clock clock, ActorRef<BoardPost.Command> broadcaster) {
+            Config config, NodeSettings settings, Clock clock, ActorRef<BoardBroadcaster.Command> broadcaster) {
         System.setProperty("steel.log.node", settings.name());
         return NodeReader.create(
                 settings.name(),
@@ -206,7 +206,7 @@ record NodeGuardian(
                 config.getInt("steel.cluster.control-nodes"),
                 ProductVersion.read(),
                 clock,
-                figures -> broadcaster.tell(new BoardPost.Tell(new StatusBoard.NodeRead(figures))));
+                figures -> broadcaster.tell(new BoardBroadcaster.Broadcast(new StatusBoard.NodeRead(figures))));
     }
 
     private WorkerSettings workers(int incarnation) {

@@ -169,6 +169,7 @@ public final class RecipeFiles {
 
     private void add(String key, String element, String description, String hint, boolean readByDataNodes) {
         RecipeProblem.Code code = RecipeProblem.Code.CONTRADICTION;
-        missing.add(new Missing(new RecipeProblem(code, recipe.location(key), element, description, hint), readByDataNodes));
+        missing.add(new Missing(
+                new RecipeProblem(code, recipe.location(key), element, description, hint), readByDataNodes));
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.ops.jobs.eval.EvalJob;
 import org.steelworks.ops.jobs.eval.VerifyJob;
 import org.steelworks.ops.jobs.pipeline.PipelineJob;
-import org.steelworks.ops.jobs.prepare.CleaningJob;
+import org.steelworks.ops.jobs.prepare.PrepareJob;
 import org.steelworks.ops.jobs.train.TrainingLauncher;
 import org.steelworks.ops.node.access.Access;
 import org.steelworks.ops.platform.child.ChildTasks;
@@ -25,7 +25,7 @@ import org.steelworks.ops.run.data.StoppedRunData;
 import org.steelworks.ops.run.inputs.ReadRecipe;
 
 /** Launches the actor that matches a recipe's kind. */
-record RunDirector(TrainingLauncher.Surroundings surroundings, Access access, ChildTasks tasks) implements RunLauncher {
+record RunDirector(TrainingLauncher.NodeServices surroundings, Access access, ChildTasks tasks) implements RunLauncher {
 
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
@@ -38,7 +38,7 @@ record RunDirector(TrainingLauncher.Surroundings surroundings, Access access, Ch
             case EVAL -> EvalJob.launch(request, surroundings.watcher(), surroundings.clock());
             case VERIFY -> VerifyJob.launch(request, surroundings.watcher(), surroundings.clock());
             case PIPELINE -> PipelineJob.launch(request, surroundings.watcher(), surroundings.clock());
-            case PREPARE -> CleaningJob.launch(request, surroundings.watcher(), surroundings.clock());
+            case PREPARE -> PrepareJob.launch(request, surroundings.watcher(), surroundings.clock());
         };
     }
 

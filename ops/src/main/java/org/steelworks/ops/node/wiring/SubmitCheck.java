@@ -29,7 +29,7 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
     /** The survey of examples is informational, so a submission continues without it after this timeout. */
     private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final RecipeCheck.Found NO_FINDINGS = new RecipeCheck.Found(List.of(), List.of());
+    private static final RecipeCheck.Result NO_FINDINGS = new RecipeCheck.Result(List.of(), List.of());
     private static final Logger LOG = LoggerFactory.getLogger(SubmitCheck.class);
 
     static SubmitCheck of(ChildTasks tasks, Config config, NodeSettings settings) {
@@ -40,7 +40,7 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
     }
 
     @Override
-    public RecipeCheck.Found check(String text, String name, Path folder, boolean confined) throws IOException {
+    public RecipeCheck.Result check(String text, String name, Path folder, boolean confined) throws IOException {
         List<HubUse> models = RunRecipes.reader().hubNames(text, name, folder);
         if (!models.isEmpty() && !HubLookups.cached(models, confined ? hub.anonymous() : hub)) {
             return NO_FINDINGS;
@@ -51,8 +51,8 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
         } catch (RecipeException e) {
             return NO_FINDINGS;
         }
-        RecipeCheck.Found found = rule.decide(RecipeFiles.missing(recipe, copies::localPath));
-        return found.missing().isEmpty() ? new RecipeCheck.Found(List.of(), found.unchecked(), survey(recipe)) : found;
+        RecipeCheck.Result found = rule.decide(RecipeFiles.missing(recipe, copies::localPath));
+        return found.missing().isEmpty() ? new RecipeCheck.Result(List.of(), found.unchecked(), survey(recipe)) : found;
     }
 
     private List<JsonNode> survey(Recipe recipe) throws IOException {

@@ -58,13 +58,13 @@ public final class TrainJob {
      * Like {@link #run}, but on a signal the run saves its last decided step, so that it can be resumed.
      *
      * @param console receives progress messages
-     * @throws EndSignals.EndAsked after a signal
+     * @throws ShutdownSignals.EndAsked after a signal
      */
     public JobView runUntilSignal(JobFollower.Listener listener, Consumer<String> console) throws InterruptedException {
-        try (EndSignals signals = EndSignals.install()) {
+        try (ShutdownSignals signals = ShutdownSignals.install()) {
             try {
                 return run(new UntilSignal(listener, signals));
-            } catch (EndSignals.EndAsked shutdown) {
+            } catch (ShutdownSignals.ShutdownRequested shutdown) {
                 node.suspend(console);
                 throw shutdown;
             }
@@ -72,7 +72,7 @@ public final class TrainJob {
     }
 
     /** Delegates to a listener, and throws once a signal has arrived. */
-    private record UntilSignal(JobFollower.Listener listener, EndSignals signals) implements JobFollower.Listener {
+    private record UntilSignal(JobFollower.Listener listener, ShutdownSignals signals) implements JobFollower.Listener {
         @Override
         public void earlier(JsonNode metrics) {
             listener.earlier(metrics);

@@ -103,7 +103,12 @@ public final class WorkerMain {
         WorkerProtocol.Up up =
                 new WorkerProtocol.Up(self, ProcessHandle.current().pid());
         node.get().tell(up);
-        system.scheduler().scheduleWithFixedDelay(COUNTER_REPORT_INTERVAL, COUNTER_REPORT_INTERVAL, engine::reportCounters, system.executionContext());
+        system.scheduler()
+                .scheduleWithFixedDelay(
+                        COUNTER_REPORT_INTERVAL,
+                        COUNTER_REPORT_INTERVAL,
+                        engine::reportCounters,
+                        system.executionContext());
         return Behaviors.receive(WorkerProtocol.ToWorker.class)
                 .onMessage(WorkerProtocol.Reattach.class, reattach -> {
                     node.set(reattach.node());

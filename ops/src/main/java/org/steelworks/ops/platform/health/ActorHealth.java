@@ -28,7 +28,7 @@ public final class ActorHealth {
 
     private final String node;
     private final Clock clock;
-    private final Map<String, Pulse> statsByPath = new ConcurrentHashMap<>();
+    private final Map<String, ActorStats> statsByPath = new ConcurrentHashMap<>();
 
     public ActorHealth(String node, Clock clock) {
         this.node = node;
@@ -50,12 +50,12 @@ public final class ActorHealth {
         return Behaviors.intercept(() -> new Probe<>(type, role), behavior);
     }
 
-    public Map<String, Pulse> statsByPath() {
+    public Map<String, ActorStats> statsByPath() {
         return statsByPath;
     }
 
     /** One actor's statistics, kept across its restarts. */
-    public final class Pulse {
+    public final class ActorStats {
         private final String role;
         private volatile long startedMs;
         private volatile long progressMs;
@@ -67,7 +67,7 @@ public final class ActorHealth {
         private volatile long busyNs;
         private long beganNs;
 
-        private Pulse(String role) {
+        private ActorStats(String role) {
             this.role = role;
         }
 
@@ -132,14 +132,14 @@ public final class ActorHealth {
             this.role = role;
         }
 
-        private Pulse stats(TypedActorContext<T> context) {
+        private ActorStats stats(TypedActorContext<T> context) {
             String path = context.asJava().getSelf().path().toStringWithoutAddress();
-            return statsByPath.computeIfAbsent(path, key -> new Pulse(role));
+            return statsByPath.computeIfAbsent(path, key -> new ActorStats(role));
         }
 
         @Override
         public Behavior<T> aroundStart(TypedActorContext<T> context, PreStartTarget<T> target) {
-            Pulse stats = stats(context);
+            ActorStats stats = stats(context);
             try {
                 Behavior<T> next = target.start(context);
                 stats.started();
@@ -152,7 +152,7 @@ public final class ActorHealth {
 
         @Override
         public Behavior<T> aroundReceive(TypedActorContext<T> context, T message, ReceiveTarget<T> target) {
-            Pulse stats = stats(context);
+            ActorStats stats = stats(context);
             stats.begin();
             try {
                 Behavior<T> next = target.apply(context, message);
@@ -166,7 +166,7 @@ public final class ActorHealth {
 
         @Override
         public Behavior<T> aroundSignal(TypedActorContext<T> context, Signal signal, SignalTarget<T> target) {
-            Pulse stats = stats(context);
+            ActorStats stats = stats(context);
             if (signal instanceof PostStop) {
                 stats.stopped = true;
             }

@@ -98,7 +98,8 @@ public final class Hub implements HubModels {
         }
         if (name.pinned()
                 && copy.isPresent()
-                && RepositoryFiles.nonWeightFiles(part, allFiles).stream().allMatch(file -> cache.isResolved(name, file))) {
+                && RepositoryFiles.nonWeightFiles(part, allFiles).stream()
+                        .allMatch(file -> cache.isResolved(name, file))) {
             return name;
         }
         RemoteCommit commit;

@@ -99,7 +99,8 @@ final class HubHttp {
         return new Transient(
                 new HubException(
                         Kind.FAILED,
-                        "the connection to " + hub() + " broke during the download of " + resource + " (" + cause(e) + ")",
+                        "the connection to " + hub() + " broke during the download of " + resource + " (" + cause(e)
+                                + ")",
                         "run the command again to resume it, or set " + origin.variable() + " to a mirror"),
                 Duration.ZERO);
     }

@@ -99,7 +99,8 @@ public final class PackageIndex {
      *
      * @param onProgress receives the number of the file's bytes that are on disk
      */
-    public void download(URI address, Path target, long size, String sha256, HubProgress progress, LongConsumer onProgress)
+    public void download(
+            URI address, Path target, long size, String sha256, HubProgress progress, LongConsumer onProgress)
             throws IOException {
         String name = target.getFileName().toString();
         new BlobDownload(

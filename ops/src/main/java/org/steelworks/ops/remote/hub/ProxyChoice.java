@@ -26,7 +26,8 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
 
     static ProxyChoice of(HubSettings settings, URI target) throws HubException {
         String variable = target.getScheme().toLowerCase(Locale.ROOT) + "_proxy";
-        Optional<String> configured = settings.first(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
+        Optional<String> configured =
+                settings.first(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
         String exceptions = settings.first("no_proxy", "NO_PROXY").orElse("");
         if (configured.isEmpty() || Stream.of(exceptions.split("[,\\s]+")).anyMatch(entry -> covers(entry, target))) {
             return new ProxyChoice(Proxy.NO_PROXY, null);

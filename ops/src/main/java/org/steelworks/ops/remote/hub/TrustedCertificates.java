@@ -64,7 +64,8 @@ public final class TrustedCertificates {
         store.load(null, null);
         for (Path file : files) {
             try (InputStream fromBundle = Files.newInputStream(file)) {
-                for (Certificate certificate : CertificateFactory.getInstance("X.509").generateCertificates(fromBundle)) {
+                for (Certificate certificate :
+                        CertificateFactory.getInstance("X.509").generateCertificates(fromBundle)) {
                     store.setCertificateEntry("authority-" + store.size(), certificate);
                 }
             }

@@ -75,7 +75,8 @@ final class SdkFailures {
                                 url,
                                 server + " denies access" + statusText,
                                 CREDENTIALS + ", and their permissions for this prefix");
-                    case 404 -> new S3Failure(Kind.NOT_FOUND, url, "there is no such object" + statusText, "Check the URL");
+                    case 404 ->
+                        new S3Failure(Kind.NOT_FOUND, url, "there is no such object" + statusText, "Check the URL");
                     case 412, 416 -> S3Failure.changed(url);
                     case 408, 429, 500, 502, 503, 504 -> unavailable(url, server, statusText);
                     default ->

@@ -137,8 +137,8 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
                     return -1;
                 }
                 try {
-                    int count =
-                            file.read(ByteBuffer.wrap(bytes, from, (int) Math.min(maxBytes, length - done)), offset + done);
+                    int count = file.read(
+                            ByteBuffer.wrap(bytes, from, (int) Math.min(maxBytes, length - done)), offset + done);
                     if (count < 0) {
                         throw new EOFException("the file became shorter during its upload");
                     }

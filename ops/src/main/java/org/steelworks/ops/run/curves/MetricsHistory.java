@@ -67,7 +67,8 @@ public final class MetricsHistory {
      * coordinates the run may call this.
      */
     synchronized void saveBookmark() {
-        bookmark.moveTo(tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
+        bookmark.moveTo(
+                tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
     }
 
     /** Parses a line only if it will be plotted. Most lines of a long run are not. */

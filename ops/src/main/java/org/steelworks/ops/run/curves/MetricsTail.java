@@ -20,7 +20,7 @@ public final class MetricsTail {
 
     /** Receives a line without its terminator. The bytes are valid only during the call. */
     @FunctionalInterface
-    public interface Lines {
+    public interface LineConsumer {
         /** @throws IOException if the line is not a metrics record */
         void accept(byte[] bytes, int from, int length) throws IOException;
     }
@@ -43,7 +43,7 @@ public final class MetricsTail {
     }
 
     /** Delivers the appended lines unparsed, for callers that need only some of them. */
-    public void readLines(Runnable restart, Lines consumer) throws IOException {
+    public void readLines(Runnable restart, LineConsumer consumer) throws IOException {
         if (!Files.isRegularFile(path)) {
             return;
         }
@@ -56,7 +56,7 @@ public final class MetricsTail {
         }
     }
 
-    private void read(FileChannel channel, Lines consumer) throws IOException {
+    private void read(FileChannel channel, LineConsumer consumer) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         while (channel.read(buffer, position + buffer.position()) > 0) {
             byte[] bytes = buffer.array();
@@ -77,7 +77,7 @@ public final class MetricsTail {
         }
     }
 
-    private void deliver(byte[] bytes, int from, int length, Lines consumer) {
+    private void deliver(byte[] bytes, int from, int length, LineConsumer consumer) {
         try {
             consumer.accept(bytes, from, length);
         } catch (IOException e) {

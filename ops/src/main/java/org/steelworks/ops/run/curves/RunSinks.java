@@ -27,7 +27,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     /** The actor receives only its own timer ticks. */
     public sealed interface Command {}
 
-    private record Look() implements Command {}
+    private record Poll() implements Command {}
 
     private final String job;
     private final Path dir;
@@ -62,7 +62,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
      */
     public static Behavior<Command> create(String job, Path dir, StepListener meters, Clock clock, String host) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Look(), POLL_INTERVAL);
+            timers.startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
             return new RunSinks(context, job, dir, meters, clock, host);
         }));
     }
@@ -70,7 +70,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Look.class, poll -> {
+                .onMessage(Poll.class, poll -> {
                     export(false);
                     return this;
                 })
@@ -117,7 +117,9 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private void logFailure(String error) {
         if (!error.equals(lastError)) {
             lastError = error;
-            getContext().getLog().warn("Metrics of job {} cannot be updated: {}; retrying until it succeeds", job, error);
+            getContext()
+                    .getLog()
+                    .warn("Metrics of job {} cannot be updated: {}; retrying until it succeeds", job, error);
         }
     }
 

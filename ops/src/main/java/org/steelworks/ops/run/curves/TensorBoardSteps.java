@@ -27,7 +27,8 @@ final class TensorBoardSteps {
             return 0;
         }
         long last = 0;
-        for (Path file : Disk.list(folder, entry -> entry.getFileName().toString().startsWith("events.out.tfevents."))) {
+        for (Path file :
+                Disk.list(folder, entry -> entry.getFileName().toString().startsWith("events.out.tfevents."))) {
             last = Math.max(last, lastOf(file));
         }
         return last;

@@ -103,7 +103,7 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
 
         @Override
         public String run(TaskProgress progress) throws IOException {
-            return TokenizerFit.check(spec, packed);
+            return TokenizerCompatibility.check(spec, packed);
         }
     }
 

@@ -69,7 +69,8 @@ public final class RunData implements AutoCloseable {
     public static String recipeDigestOf(RunSpec.Training spec, Path dir) throws IOException {
         DataRecord stored = RunDataFile.read(dir);
         try (RunShards shards = shards(spec, dir, stored)) {
-            return RunDataState.digest(spec, RunDataState.record(spec, dir, stored, shards.listing()), shards.listing());
+            return RunDataState.digest(
+                    spec, RunDataState.record(spec, dir, stored, shards.listing()), shards.listing());
         }
     }
 

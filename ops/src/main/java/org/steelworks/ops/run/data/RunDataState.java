@@ -124,7 +124,8 @@ public final class RunDataState {
         int maxBatches = spec.train().validateEvery() > 0 ? spec.train().validateBatches() : 0;
         return sets.isEmpty()
                 ? null
-                : new ShardRequest.Validation(withPortablePaths(sets), maxBatches, spec.train().microBatch());
+                : new ShardRequest.Validation(
+                        withPortablePaths(sets), maxBatches, spec.train().microBatch());
     }
 
     /**
@@ -137,7 +138,7 @@ public final class RunDataState {
      */
     public static RunDataState of(RunSpec.Training spec, Path dir, DataRecord stored, ShardListing listing)
             throws IOException {
-        String tokenizerDigest = TokenizerFit.check(spec, listing.packed());
+        String tokenizerDigest = TokenizerCompatibility.check(spec, listing.packed());
         RunDataFile record = record(spec, dir, stored, listing);
         String recipeDigest = digest(spec, record, listing);
         ModelSource model = spec.model();

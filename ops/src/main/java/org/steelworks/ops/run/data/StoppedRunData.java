@@ -142,7 +142,7 @@ public final class StoppedRunData {
     }
 
     private static MixtureChange mix(Recipe recipe, Path dir, Map<String, Double> weights) throws IOException {
-        Map<Integer, Double> requested = AskedWeights.of(checkedSpec(recipe, dir), weights);
+        Map<Integer, Double> requested = RequestedWeights.of(checkedSpec(recipe, dir), weights);
         return loadDataFile(recipe, dir).mixStopped(requested);
     }
 

@@ -25,7 +25,8 @@ public final class ExportDetails {
     /** The files that transformers saves for a tokenizer. */
     public static final List<String> TOKENIZER_FILES = List.of("tokenizer.json", "tokenizer_config.json");
     /** The files of a tokenizer in the older format. */
-    private static final List<String> LEGACY_TOKENIZER_FILES = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
+    private static final List<String> LEGACY_TOKENIZER_FILES =
+            List.of("vocab.json", "merges.txt", "tokenizer_config.json");
 
     public static final String UNKNOWN_LICENCE =
             "the export states no licence, because that of the starting model was not found:"

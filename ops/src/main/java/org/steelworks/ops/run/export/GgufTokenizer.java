@@ -24,8 +24,8 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.text.bpe.Vocabulary;
 import org.steelworks.text.chat.ChatTemplate;
-import org.steelworks.text.chat.OwnTemplate;
-import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.ModelTemplate;
+import org.steelworks.text.chat.SpecialTokenMatcher;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
@@ -68,13 +68,13 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
                 throw PreTokenizerRule.refusal(folder, "it puts more than one token before a prompt");
             }
             Optional<ChatTemplateText> chat = chatTemplate(tokenizer, usage);
-            Optional<OwnTemplate> program = chat.flatMap(GgufTokenizer::program);
+            Optional<ModelTemplate> program = chat.flatMap(GgufTokenizer::program);
             List<Integer> endIds = endIds(tokenizer, program, spec, usage);
             int bos = start.length == 1 ? start[0] : namedBos(tokenizer, chat, spec, endIds);
             String addedBos = start.length == 1 ? tokens.get(bos).text() : "";
             String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
-            Optional<String> ollama = program.flatMap(modelTemplate ->
-                    OllamaTemplate.of(modelTemplate, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
+            Optional<String> ollama = program.flatMap(modelTemplate -> OllamaTemplate.of(
+                    modelTemplate, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
             return new GgufTokenizer(
                     new GgufVocabulary(segmentation, tokens, bos, start.length == 1, endIds, jinja), ollama, notes);
         }
@@ -118,12 +118,16 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, ModelUsage usage) throws IOException {
         Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
         if (usage.chat() != null) {
-            Map<String, String> names = modelTemplate.map(ChatTemplateText::tokens).orElse(Map.of());
+            Map<String, String> names =
+                    modelTemplate.map(ChatTemplateText::tokens).orElse(Map.of());
             return Optional.of(
                     new ChatTemplateText("the run's chat template", usage.chat().template(), names));
         }
-        boolean chatMl = tokenizer.special().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END));
-        return modelTemplate.isEmpty() && chatMl ? TemplateRule.trained(ExamplesSpec.QWEN, null, modelTemplate) : modelTemplate;
+        boolean chatMl =
+                tokenizer.special().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END));
+        return modelTemplate.isEmpty() && chatMl
+                ? TemplateRule.trained(ExamplesSpec.QWEN, null, modelTemplate)
+                : modelTemplate;
     }
 
     /** llama.cpp gives every template a {@code bos_token}, even if the tokenizer defines none. */
@@ -134,23 +138,24 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     }
 
     /** Empty if the template cannot run here. llama.cpp has its own interpreter, so the file still gets the template. */
-    private static Optional<OwnTemplate> program(ChatTemplateText template) {
+    private static Optional<ModelTemplate> program(ChatTemplateText template) {
         try {
-            return Optional.of(OwnTemplate.of(template.text(), template.tokens()));
+            return Optional.of(ModelTemplate.of(template.text(), template.tokens()));
         } catch (UnknownConstruct e) {
             return Optional.empty();
         }
     }
 
     /** Returns the end token ids, most important first, because GGUF stores only three. */
-    private static List<Integer> endIds(Tokenizer tokenizer, Optional<OwnTemplate> chat, ModelSpec spec, ModelUsage usage) {
+    private static List<Integer> endIds(
+            Tokenizer tokenizer, Optional<ModelTemplate> chat, ModelSpec spec, ModelUsage usage) {
         Set<Integer> endIds = new LinkedHashSet<>();
         Map<String, Integer> special = tokenizer.special().byText();
         tokenizer.special().eos().ifPresent(endIds::add);
         if (usage.chat() != null) {
             endIds.add(usage.chat().endId());
         }
-        chat.map(template -> new SpelledTokens(special.keySet()).first(template.afterAnswer()))
+        chat.map(template -> new SpecialTokenMatcher(special.keySet()).first(template.afterAnswer()))
                 .map(special::get)
                 .ifPresent(endIds::add);
         endIds.add(spec.eosId());
@@ -164,9 +169,11 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
     }
 
     /** The BOS token of a tokenizer that adds none. Without this key, llama.cpp would take the id 11. */
-    private static int namedBos(Tokenizer tokenizer, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> endIds) {
-        int fallback =
-                spec.bosId() >= 0 && spec.bosId() < spec.vocabSize() ? spec.bosId() : endIds.isEmpty() ? -1 : endIds.get(0);
+    private static int namedBos(
+            Tokenizer tokenizer, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> endIds) {
+        int fallback = spec.bosId() >= 0 && spec.bosId() < spec.vocabSize()
+                ? spec.bosId()
+                : endIds.isEmpty() ? -1 : endIds.get(0);
         return chat.map(template -> template.tokens().get("bos_token"))
                 .map(tokenizer.special().byText()::get)
                 .orElse(fallback);

@@ -14,7 +14,7 @@ import org.steelworks.ops.run.export.ChatSample.Slot;
  * A part of a template in Ollama's Go template language. It also computes what Ollama would write for a sample, so that a translation
  * can be checked without Go.
  */
-record GoTemplate(String source, Function<Place, String> output) {
+record GoTemplate(String source, Function<Context, String> output) {
 
     /** Characters that could start an action or end a Modelfile's string, and those that Ollama's parser drops. */
     private static final Pattern UNSAFE =
@@ -24,31 +24,33 @@ record GoTemplate(String source, Function<Place, String> output) {
 
     static final Condition SYSTEM = new Condition("$.System", context -> context.sample.system());
     static final Condition TOOLS = new Condition("$.Tools", context -> context.sample.tools() > 0);
-    static final Condition CONTENT =
-            new Condition(".Content", context -> !context.sample.content(context.turn).isEmpty());
+    static final Condition CONTENT = new Condition(
+            ".Content", context -> !context.sample.content(context.turn).isEmpty());
     /** Spelled with {@code $m}, so that Ollama does not mistake it for the condition in {@link #eachCall}. */
     static final Condition CALLS = new Condition("$m.ToolCalls", context -> context.sample.calls(context.turn) > 0);
 
     /** System messages do not count. */
     static final Condition FIRST = new Condition("eq $previous \"none\"", context -> context.turn == 0);
 
-    static final Condition LAST =
-            new Condition("$last", context -> context.turn == context.sample.turns().length() - 1);
+    static final Condition LAST = new Condition(
+            "$last", context -> context.turn == context.sample.turns().length() - 1);
     static final Condition FIRST_USER = new Condition(
-            "eq $i $firstUser", context -> context.turn == context.sample.turns().indexOf('u'));
+            "eq $i $firstUser",
+            context -> context.turn == context.sample.turns().indexOf('u'));
     static final Condition LAST_USER = new Condition(
             "eq $i $lastUser", context -> context.turn == context.sample.turns().lastIndexOf('u'));
     static final Condition AFTER_RESULT = new Condition(
-            "eq $previous \"tool\"", context -> context.sample.role(context.turn - 1).equals("tool"));
+            "eq $previous \"tool\"",
+            context -> context.sample.role(context.turn - 1).equals("tool"));
     /** Fails in Go for the last message. */
     static final Condition BEFORE_RESULT = new Condition(
             "eq (index (slice $.Messages $i) 1).Role \"tool\"",
             context -> context.sample.role(context.turn + 1).equals("tool"));
 
     /** @param item the index of the innermost loop */
-    record Place(ChatSample sample, int turn, int item) {}
+    record Context(ChatSample sample, int turn, int item) {}
 
-    record Condition(String source, Predicate<Place> holds) {
+    record Condition(String source, Predicate<Context> holds) {
         GoTemplate choose(GoTemplate yes, GoTemplate no) {
             if (yes.source.equals(no.source)) {
                 return yes;
@@ -107,12 +109,13 @@ record GoTemplate(String source, Function<Place, String> output) {
                         EMPTY);
     }
 
-    private static GoTemplate each(String list, ToIntFunction<Place> size, String item, String separator) {
-        GoTemplate body = join(new Condition("$j", context -> context.item > 0).choose(text(separator), EMPTY), text(item));
+    private static GoTemplate each(String list, ToIntFunction<Context> size, String item, String separator) {
+        GoTemplate body =
+                join(new Condition("$j", context -> context.item > 0).choose(text(separator), EMPTY), text(item));
         return new GoTemplate(
                 "{{ range $j, $_ := " + list + " }}" + body.source + "{{ end }}",
                 context -> IntStream.range(0, size.applyAsInt(context))
-                        .mapToObj(index -> body.output.apply(new Place(context.sample, context.turn, index)))
+                        .mapToObj(index -> body.output.apply(new Context(context.sample, context.turn, index)))
                         .collect(Collectors.joining()));
     }
 
@@ -131,7 +134,7 @@ record GoTemplate(String source, Function<Place, String> output) {
                 + "{{ end }}";
         return new GoTemplate(
                 source, context -> IntStream.range(0, context.sample.turns().length())
-                        .mapToObj(turn -> body.output.apply(new Place(context.sample, turn, turn)))
+                        .mapToObj(turn -> body.output.apply(new Context(context.sample, turn, turn)))
                         .collect(Collectors.joining()));
     }
 
@@ -141,7 +144,7 @@ record GoTemplate(String source, Function<Place, String> output) {
     }
 
     String render(ChatSample sample) {
-        return output.apply(new Place(sample, 0, 0));
+        return output.apply(new Context(sample, 0, 0));
     }
 
     private static String literal(String text) {

@@ -19,7 +19,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.steelworks.ops.run.export.ChatSample.Slot;
 import org.steelworks.ops.run.export.GoTemplate.Condition;
-import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
@@ -39,7 +39,7 @@ final class OllamaTemplate {
     private static final Pattern TOOL_WORDS = Pattern.compile("\\b(tools|tool_calls)\\b");
     private static final Pattern REASONING_WORDS = Pattern.compile("</think>|reasoning_content|enable_thinking");
 
-    private final OwnTemplate template;
+    private final ModelTemplate template;
     private final String bos;
     private final LocalDateTime now;
     private final boolean tools;
@@ -49,7 +49,7 @@ final class OllamaTemplate {
     private final String answerOpening;
     private final String answerClosing;
 
-    private OllamaTemplate(OwnTemplate template, String bos, LocalDateTime now, boolean tools) {
+    private OllamaTemplate(ModelTemplate template, String bos, LocalDateTime now, boolean tools) {
         this.template = template;
         this.bos = bos;
         this.now = now;
@@ -84,7 +84,7 @@ final class OllamaTemplate {
      * @param notes receives a sentence for each part that the result leaves out
      */
     static Optional<String> of(
-            OwnTemplate template, String jinja, String bos, LocalDateTime now, Consumer<String> notes) {
+            ModelTemplate template, String jinja, String bos, LocalDateTime now, Consumer<String> notes) {
         boolean hasTools = TOOL_WORDS.matcher(jinja).find();
         for (boolean tools : hasTools ? List.of(true, false) : List.of(false)) {
             try {

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.core.digest.JsonPlace;
+import org.steelworks.core.digest.JsonErrorPosition;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.data.growth.Addition;
@@ -79,7 +79,8 @@ final class DataRecordText {
         try {
             root = JSON.readTree(text);
         } catch (JsonProcessingException e) {
-            throw damaged(file, "it is not valid JSON" + JsonPlace.of(e) + " (" + e.getOriginalMessage() + ")", e);
+            throw damaged(
+                    file, "it is not valid JSON" + JsonErrorPosition.of(e) + " (" + e.getOriginalMessage() + ")", e);
         }
         if (!root.path("format").asText().equals(FORMAT) || root.path("version").asInt() != VERSION) {
             throw damaged(
@@ -155,6 +156,7 @@ final class DataRecordText {
 
     private static InvalidShard damaged(Path file, String problem, Throwable cause) {
         return new InvalidShard(
-                file + ": " + problem + "; this file lists the run's shards and was edited or damaged: restore it", cause);
+                file + ": " + problem + "; this file lists the run's shards and was edited or damaged: restore it",
+                cause);
     }
 }

@@ -55,7 +55,8 @@ public final class FolderLock implements Closeable {
         FolderLock acquired = open(dir, fence, waitNs, lockedMessage);
         try {
             acquired.check();
-            acquired.channel.write(ByteBuffer.wrap(String.format("%020d%n", fence).getBytes(StandardCharsets.UTF_8)), 0);
+            acquired.channel.write(
+                    ByteBuffer.wrap(String.format("%020d%n", fence).getBytes(StandardCharsets.UTF_8)), 0);
             acquired.channel.force(true);
             return acquired;
         } catch (IOException | RuntimeException e) {

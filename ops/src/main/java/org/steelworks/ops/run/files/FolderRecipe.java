@@ -73,7 +73,11 @@ public final class FolderRecipe {
     public static String refusal(Path dir, RunThreads threads, String resolved, RecipeReader recipes)
             throws IOException {
         String recorded = recorded(dir);
-        return refusal(dir, threads == null ? recorded : RunThreads.withThreads(recorded, threads.present()), resolved, recipes);
+        return refusal(
+                dir,
+                threads == null ? recorded : RunThreads.withThreads(recorded, threads.present()),
+                resolved,
+                recipes);
     }
 
     private static String refusal(Path dir, String recorded, String resolved, RecipeReader recipes) throws IOException {

@@ -36,7 +36,7 @@ final class RecordFiles implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RecordFiles.class);
 
     /** A queued step, with the additional values for its metrics line. */
-    record Waiting(StableStep step, int workers, long generation, double peakFlops) {
+    record PendingStep(StableStep step, int workers, long generation, double peakFlops) {
         Decision decision() {
             return step.decision();
         }
@@ -54,7 +54,7 @@ final class RecordFiles implements Closeable {
     private final StepLedgerFile ledger;
     private final JsonLinesFile metrics;
     private final EventFile events;
-    private final Deque<Waiting> pending = new ArrayDeque<>();
+    private final Deque<PendingStep> pending = new ArrayDeque<>();
     private int unsynced;
     private long oldestNs;
     private Reason writeError = Reason.NONE;
@@ -188,7 +188,7 @@ final class RecordFiles implements Closeable {
     }
 
     /** Writes a step, or queues it if the write fails. */
-    void add(Waiting step) throws IOException {
+    void add(PendingStep step) throws IOException {
         if (pending.size() >= MAX_WAITING) {
             throw new IOException(
                     "writing to disk failed for " + MAX_WAITING + " steps in a row: free space, then resume the run");
@@ -249,7 +249,7 @@ final class RecordFiles implements Closeable {
         }
     }
 
-    private void writeStep(Waiting step) throws IOException {
+    private void writeStep(PendingStep step) throws IOException {
         Decision decision = step.decision();
         if (ledger.record(lines.record(decision)) instanceof StepLedgerFile.Differs found) {
             mismatch = found.reason();

@@ -31,7 +31,8 @@ public final class RunEnd {
         Duration idleTime = Duration.between(lastActivity, now);
         // checked only after long inactivity, because the check briefly holds the lock
         boolean alive = idleTime.compareTo(RunEndRule.IDLE_TIMEOUT) >= 0 && FolderLock.isLocked(run);
-        return RunEndRule.endReason(last.path("type").asText(), ReasonJson.read(last), alive ? Duration.ZERO : idleTime);
+        return RunEndRule.endReason(
+                last.path("type").asText(), ReasonJson.read(last), alive ? Duration.ZERO : idleTime);
     }
 
     private static JsonNode lastEvent(Path file) throws IOException {

@@ -307,7 +307,7 @@ public final class RunFiles implements RunPorts {
         // after a failover, training may continue without a search for a base
         verdicts.clear();
         for (StableStep step : steps) {
-            files.add(new RecordFiles.Waiting(step, workers, generation, peakFlops));
+            files.add(new RecordFiles.PendingStep(step, workers, generation, peakFlops));
         }
     }
 
@@ -450,8 +450,8 @@ public final class RunFiles implements RunPorts {
     @Override
     public CompletionStage<FoundBase> findBase(Chapter chapter) {
         return submit(() -> {
-            CheckpointCatalog.Recovery recovery =
-                    catalog.recover(RecoveryRule.Wanted.of(folder.recipeDigest(), chapter), Long.MAX_VALUE, verdicts);
+            CheckpointCatalog.Recovery recovery = catalog.recover(
+                    RecoveryRule.Requirements.of(folder.recipeDigest(), chapter), Long.MAX_VALUE, verdicts);
             verdicts.clear();
             CheckpointFolder checkpoint = recovery.checkpoint();
             if (checkpoint == null) {

@@ -54,7 +54,7 @@ public final class RunLog implements Consumer<RunNews> {
         if (news instanceof RunNews.Noticed noticed) {
             writePendingStep();
             line(notice(noticed.time(), noticed.notice()));
-        } else if (news instanceof RunNews.Told jobEvent) {
+        } else if (news instanceof RunNews.JobNotice jobEvent) {
             line(jobEvent(jobEvent));
         } else if (news instanceof RunNews.Stepped stepped) {
             pendingStep = stepped.progress();
@@ -95,7 +95,7 @@ public final class RunLog implements Consumer<RunNews> {
         return text.toString();
     }
 
-    private static String jobEvent(RunNews.Told jobEvent) {
+    private static String jobEvent(RunNews.JobNotice jobEvent) {
         StringBuilder text = start(jobEvent.time(), jobEvent.type());
         if (!jobEvent.node().isEmpty()) {
             text.append("  node ").append(jobEvent.node());
@@ -133,7 +133,8 @@ public final class RunLog implements Consumer<RunNews> {
             return;
         }
         if (droppedLines > 0) {
-            text = text + "  (" + droppedLines + " lines before this one are missing: they could not be written to disk)";
+            text = text + "  (" + droppedLines
+                    + " lines before this one are missing: they could not be written to disk)";
             droppedLines = 0;
         }
         waiting.add(ByteBuffer.wrap((text + "\n").getBytes(StandardCharsets.UTF_8)));

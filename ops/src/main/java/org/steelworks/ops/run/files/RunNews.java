@@ -23,7 +23,7 @@ public sealed interface RunNews {
      * @param node the affected node, or empty
      * @param cause the event's description
      */
-    record Told(RunId run, Instant time, String type, String node, Reason cause) implements RunNews {
+    record JobNotice(RunId run, Instant time, String type, String node, Reason cause) implements RunNews {
         /** The type of progress reports, which are logged but not stored as events. */
         public static final String PROGRESS = "progress";
     }

@@ -101,7 +101,9 @@ public final class SettingsRule {
                 format(
                         "the run uses %d of %d cores (workers: %d, threads of each: %d), so most cores stay idle",
                         busy, cpus.cores(), workers, cpus.threads()),
-                format("Set it to %d (--threads of steel train, up or node), or %s", cpus.cores() / workers, alternative));
+                format(
+                        "Set it to %d (--threads of steel train, up or node), or %s",
+                        cpus.cores() / workers, alternative));
     }
 
     private static Optional<Warning> warning(String key, String what, String hint) {

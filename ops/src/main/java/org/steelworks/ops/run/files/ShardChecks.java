@@ -70,7 +70,8 @@ final class ShardChecks {
         } catch (JsonProcessingException | CharConversionException | IllegalArgumentException e) {
             String problem = e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.getMessage();
             throw new IOException(
-                    file + " is damaged (" + problem + "): restore it, or delete it to trust the run's newest checkpoint",
+                    file + " is damaged (" + problem
+                            + "): restore it, or delete it to trust the run's newest checkpoint",
                     e);
         }
     }

@@ -60,7 +60,7 @@ public final class ShardTrust {
      * @param nodes the nodes that have fed the run since the shard's last successful check
      * @param chapters the number of chapters begun since the files were opened
      */
-    public record Turn(int index, String sha256, long after, Set<String> nodes, int chapters) {}
+    public record Check(int index, String sha256, long after, Set<String> nodes, int chapters) {}
 
     private final RunFolder folder;
     private final Setup setup;
@@ -124,16 +124,16 @@ public final class ShardTrust {
 
     // ---- the background check
 
-    public Turn next() {
+    public Check next() {
         int index = checks.next % shards().size();
         Set<String> nodes = checks.feeds.keySet().stream()
                 .filter(name -> checks.feeds.get(name) >= checks.checkedAfter.get(index))
                 .collect(Collectors.toSet());
-        return new Turn(index, shards.get(index).sha256(), reached, nodes, chapters);
+        return new Check(index, shards.get(index).sha256(), reached, nodes, chapters);
     }
 
     /** Records that the shard is intact. Returns whether this completes a pass over all shards. */
-    public boolean passed(Turn check) {
+    public boolean passed(Check check) {
         if (check.chapters() == chapters && !inDoubt) {
             checks.checkedAfter.set(check.index(), Math.max(check.after(), checks.checkedAfter.get(check.index())));
         }
@@ -174,7 +174,8 @@ public final class ShardTrust {
 
     void stored(long step) {
         long now = clock.millis();
-        if (checks.nextFallback == ShardChecks.NONE && Math.abs(now - checks.fallbackChosenMs) >= FALLBACK_INTERVAL_MS) {
+        if (checks.nextFallback == ShardChecks.NONE
+                && Math.abs(now - checks.fallbackChosenMs) >= FALLBACK_INTERVAL_MS) {
             checks.nextFallback = step;
             checks.fallbackChosenMs = now;
             fallbacks = Stream.concat(fallbacks.stream(), Stream.of(step)).toList();

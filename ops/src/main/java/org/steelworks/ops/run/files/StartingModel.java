@@ -45,7 +45,8 @@ public record StartingModel(
                     .or(folder::tokenizer)
                     .orElseThrow(() -> new InvalidTokenizer(
                             "model.init " + model.init() + " has no tokenizer: name its folder with model.tokenizer"));
-            TrainedPrompt trained = TrainedPrompt.of(folder, configuredTokenizer).orElse(null);
+            TrainedPrompt trained =
+                    TrainedPrompt.of(folder, configuredTokenizer).orElse(null);
             if (trained != null) {
                 return new StartingModel(model, tokenizer, Optional.of(trained.template()), trained.generation());
             }

@@ -10,7 +10,7 @@ import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.gpu.objective.StepFigures;
+import org.steelworks.gpu.objective.ObjectiveMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /** Formats the lines of a run's files: ledger records and metrics from decisions, and events from notices. */
@@ -41,14 +41,14 @@ final class StepLines {
      *
      * @param supersededTo the last step among the earlier lines that the chapter supersedes, or 0 for none
      */
-    ObjectNode metrics(RecordFiles.Waiting step, Chapter chapter, long supersededTo) {
+    ObjectNode metrics(RecordFiles.PendingStep step, Chapter chapter, long supersededTo) {
         Decision decision = step.decision();
         double seconds = step.seconds();
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         line.put("step", decision.step());
         put(line, "loss", decision.loss());
         put(line, "grad_norm", decision.gradNorm());
-        StepFigures.of(folder.objective(), decision.figures()).forEach((name, value) -> put(line, name, value));
+        ObjectiveMetrics.of(folder.objective(), decision.figures()).forEach((name, value) -> put(line, name, value));
         put(line, "lr", decision.learningRate());
         line.put("tokens", folder.stepTokens());
         line.put("tokens_total", folder.stepTokens() * decision.step());

@@ -5,7 +5,7 @@ import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.plan.SampleRange;
-import org.steelworks.gpu.objective.StepFigures;
+import org.steelworks.gpu.objective.ObjectiveMetrics;
 
 /** Converts a step's decision to its ledger record. */
 public final class StepRecords {
@@ -21,6 +21,6 @@ public final class StepRecords {
                 decision.weightsDigest(),
                 samples.first(),
                 samples.end(),
-                StepFigures.answers(objective, decision.figures()));
+                ObjectiveMetrics.answers(objective, decision.figures()));
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.eval.inference.TrainedPrompt;
-import org.steelworks.eval.task.answer.Found;
+import org.steelworks.eval.task.answer.ExtractedAnswer;
 import org.steelworks.eval.task.reward.AnswerKey;
 import org.steelworks.eval.task.reward.RewardRule;
 import org.steelworks.text.chat.ChatTemplate;
@@ -44,7 +44,9 @@ public final class AnswerJudge implements RewardFunction {
         this.listedEnds = settings.listedEnds();
         boolean usesProgram = !settings.command().isEmpty();
         this.rule = usesProgram ? null : RewardRule.named(settings.reward());
-        this.program = usesProgram ? new RewardProgram(settings.command(), RewardProgram.DEFAULT_TIMEOUT, settings.confined()) : null;
+        this.program = usesProgram
+                ? new RewardProgram(settings.command(), RewardProgram.DEFAULT_TIMEOUT, settings.confined())
+                : null;
     }
 
     /** Returns a run's reward function, or null unless it is a GRPO run. */
@@ -93,7 +95,7 @@ public final class AnswerJudge implements RewardFunction {
         AnswerKey key = row.key()
                 .orElseThrow(
                         () -> new RewardFailed("a prompt has no 'answer' to compare answers with: " + row.fields()));
-        Optional<Found> found = rule.find(ruleInput, key);
+        Optional<ExtractedAnswer> found = rule.find(ruleInput, key);
         AnswerKey canonical = row.canonicalKey().orElse(key);
         if (found.isPresent() && (rule.isRight(found.get(), key) || rule.isRight(found.get(), canonical))) {
             return new Judged(text, 1, Verdict.RIGHT);

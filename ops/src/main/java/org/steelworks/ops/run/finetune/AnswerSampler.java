@@ -82,7 +82,7 @@ public final class AnswerSampler {
                 for (int i = 0; i < settings.completions(); i++) {
                     int answer = i;
                     queue.add(prompt, request(number, answer, ends), () -> Generator.TokenListener.ALL, completion -> {
-                        boolean ended = completion.finishReason() == Completion.End.STOP_TOKEN;
+                        boolean ended = completion.finishReason() == Completion.FinishReason.STOP_TOKEN;
                         next.answers.put(answer, new RewardFunction.Answer(completion.ids(), ended));
                         appendFinished(pending, judge, file, listener);
                     });

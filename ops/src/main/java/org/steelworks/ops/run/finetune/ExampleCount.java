@@ -42,7 +42,8 @@ public final class ExampleCount {
         ExamplesSpec examples = spec.examples();
         if (examples != null && examples.epochs() > 0) {
             double trainShare = 1 - examples.validationShare();
-            long rowLimit = (long) Math.ceil((double) limit * spec.train().globalBatch() / examples.epochs() / trainShare);
+            long rowLimit =
+                    (long) Math.ceil((double) limit * spec.train().globalBatch() / examples.epochs() / trainShare);
             long rows = ExampleRows.count(examples, rowLimit);
             steps = rows < rowLimit ? steps(spec, rows) : limit;
         }

@@ -78,7 +78,7 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
             double[] sums = new double[count];
             for (int row = 0; row < count; row += 2) {
                 MicroBatch pair = MicroBatch.ofRows(Arrays.copyOfRange(rows, row * width, (row + 2) * width), 2);
-                TokenObjective.Seen logProbs = decoder.tokenScores(pair.inGroups(2), weights, () -> false);
+                TokenObjective.TokenScores logProbs = decoder.tokenScores(pair.inGroups(2), weights, () -> false);
                 sums[row] = logProbs.sum(0);
                 sums[row + 1] = logProbs.sum(1);
             }

@@ -73,9 +73,10 @@ final class RewardProgram implements AutoCloseable {
                 kill();
             }
         }
-        throw new RewardFailed("the reward program " + command + " failed " + MAX_ATTEMPTS + " times on one answer: " + failure
-                + ". It gets one line of JSON on standard input and has to print one number for it; this was the line: "
-                + ChildProcess.shortened(line));
+        throw new RewardFailed(
+                "the reward program " + command + " failed " + MAX_ATTEMPTS + " times on one answer: " + failure
+                        + ". It gets one line of JSON on standard input and has to print one number for it; this was the line: "
+                        + ChildProcess.shortened(line));
     }
 
     private static double number(String answer) throws IOException {

@@ -15,7 +15,7 @@ import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.finetune.row.RowValue;
-import org.steelworks.text.chat.WrongTurn;
+import org.steelworks.text.chat.InvalidConversation;
 
 /** Reads the prompts of rejection sampling with the field names and the checks of GRPO. */
 public final class SamplePrompts {
@@ -40,7 +40,7 @@ public final class SamplePrompts {
                 if (!line.isBlank()) {
                     rows.add(row(line, keyRule));
                 }
-            } catch (WrongTurn | IllegalArgumentException e) {
+            } catch (InvalidConversation | IllegalArgumentException e) {
                 throw new IOException(file + ", line " + (i + 1) + ": " + e.getMessage(), e);
             }
         }

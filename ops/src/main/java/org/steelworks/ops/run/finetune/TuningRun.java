@@ -55,13 +55,13 @@ public final class TuningRun {
      *     earlier releases
      * @param listedEnds additional tokens that end a GRPO completion; a run stored without them resumes without them
      */
-    private record Made(
+    private record Preparation(
             String start,
             String tokenizer,
             RowsReport rows,
             Arithmetic arithmetic,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> listedEnds) {
-        Made {
+        Preparation {
             listedEnds = listedEnds == null ? List.of() : listedEnds;
         }
     }
@@ -108,13 +108,14 @@ public final class TuningRun {
      * with a checkpoint.
      */
     public static Arithmetic firstArithmetic(RunSpec.Training spec, Path dir) throws IOException {
-        return Objects.requireNonNullElse(spec.kind().isFineTuning() ? preparation(dir).arithmetic() : null, Arithmetic.V1);
+        return Objects.requireNonNullElse(
+                spec.kind().isFineTuning() ? preparation(dir).arithmetic() : null, Arithmetic.V1);
     }
 
-    private static Made preparation(Path dir) throws IOException {
+    private static Preparation preparation(Path dir) throws IOException {
         Path file = dir.resolve(FOLDER).resolve(FILE);
         try {
-            return JSON.readValue(Files.readAllBytes(file), Made.class);
+            return JSON.readValue(Files.readAllBytes(file), Preparation.class);
         } catch (JsonProcessingException e) {
             throw new IOException(
                     file + " cannot be read (" + e.getOriginalMessage()
@@ -126,10 +127,10 @@ public final class TuningRun {
 
     /** Updates rows copied from another run to refer to this run's initial weights and tokenizer. */
     public static void adopt(Path dir) throws IOException {
-        Made preparation = preparation(dir);
+        Preparation preparation = preparation(dir);
         write(
                 dir,
-                new Made(
+                new Preparation(
                         KeptInputs.start(dir).map(Path::toString).orElse(preparation.start()),
                         dir.resolve(RunTokenizer.FOLDER).toString(),
                         preparation.rows(),
@@ -137,7 +138,7 @@ public final class TuningRun {
                         preparation.listedEnds()));
     }
 
-    private static void write(Path dir, Made preparation) throws IOException {
+    private static void write(Path dir, Preparation preparation) throws IOException {
         new AtomicPublish(new DirectoryStore(dir))
                 .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(preparation));
     }
@@ -149,7 +150,9 @@ public final class TuningRun {
 
     /** The samples of each training set of a prepared run. */
     public static List<Long> samples(Path dir) throws IOException {
-        return preparation(dir).rows().train().stream().map(RowsReport.RowSet::samples).toList();
+        return preparation(dir).rows().train().stream()
+                .map(RowsReport.RowSet::samples)
+                .toList();
     }
 
     /** How often a prepared run reads each of its files. */
@@ -211,7 +214,8 @@ public final class TuningRun {
         RowsReport rows;
         if (precomputesReference(spec)) {
             String reference = spec.objective().dpo().reference();
-            Path referencePath = StepName.of(Path.of(reference)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(reference);
+            Path referencePath =
+                    StepName.of(Path.of(reference)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(reference);
             rows = new ReferencePass(
                             dir,
                             (out, scorer) ->
@@ -224,7 +228,7 @@ public final class TuningRun {
         }
         List<Integer> ends =
                 spec.objective().kind() != RunKind.GRPO ? List.of() : AnswerJudge.listedEnds(prompt, start);
-        write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
+        write(dir, new Preparation(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
@@ -234,7 +238,7 @@ public final class TuningRun {
         return spec.objective().kind() == RunKind.DPO && spec.objective().dpo().keepReference();
     }
 
-    private static RunSpec.Training withRows(RunSpec.Training spec, Path folder, Made preparation) {
+    private static RunSpec.Training withRows(RunSpec.Training spec, Path folder, Preparation preparation) {
         DataSpec data = new DataSpec(
                 sources(folder, preparation.rows().train()),
                 sources(folder, preparation.rows().validation()),
@@ -261,7 +265,8 @@ public final class TuningRun {
     private static String relocate(String recorded, RunSpec.Training spec) {
         Optional<HubName> name = HubName.ofSnapshot(Path.of(recorded));
         return Stream.of(spec.model().init(), spec.model().tokenizer())
-                .filter(current -> current != null && name.isPresent() && name.equals(HubName.ofSnapshot(Path.of(current))))
+                .filter(current ->
+                        current != null && name.isPresent() && name.equals(HubName.ofSnapshot(Path.of(current))))
                 .findFirst()
                 .orElse(recorded);
     }

@@ -85,7 +85,9 @@ public final class TuningStart {
         // a run that is resumed with another model folder reads that folder, so that the recipe digest can refuse it
         boolean useRecipeInit =
                 init == null || (spec.fork() == null && KeptInputs.hasBegun(run) && isWholeModel(Path.of(init)));
-        return !useRecipeInit && isCopied(init, run) ? spec.withInit(run.resolve(FOLDER).toString()) : spec;
+        return !useRecipeInit && isCopied(init, run)
+                ? spec.withInit(run.resolve(FOLDER).toString())
+                : spec;
     }
 
     /** Whether a run has its own copy of the starting weights {@code init}. An attempt that trained no step may have left another. */

@@ -59,7 +59,7 @@ public record Workload(
             return full(run);
         }
         try {
-            RowLengths.Sides rows = RowLengths.sample(TuningExamples.request(run));
+            RowLengths.Splits rows = RowLengths.sample(TuningExamples.request(run));
             return rows.train().isEmpty() ? full(run) : of(run, rows.train(), rows.validation());
         } catch (IOException e) {
             // the files may be on another machine; the run itself reports what is wrong with them

@@ -44,8 +44,8 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
                 List<Blamed> samples = score(state, stepSamples);
                 // NaN is the largest value in this order
                 samples.sort(Comparator.comparingDouble(Blamed::loss).reversed());
-                Set<Long> blocks =
-                        suspects(state, stepSamples.finder(), samples, run.spec().objective() == null);
+                Set<Long> blocks = suspects(
+                        state, stepSamples.finder(), samples, run.spec().objective() == null);
                 if (recorded) {
                     replay.requireMatch(state.next());
                 }
@@ -95,7 +95,10 @@ public record Blame(long step, List<Blamed> samples, List<Long> skip) {
                 state.data().blocks().read(number, tokens, 0);
                 SampleScore score = state.device().score(number, tokens);
                 scored.add(new Blamed(
-                        sample, score.loss(), score.gradientNorm(), stepSamples.marked(tokens, worst(score.tokenLosses()))));
+                        sample,
+                        score.loss(),
+                        score.gradientNorm(),
+                        stepSamples.marked(tokens, worst(score.tokenLosses()))));
             }
         }
         return scored;

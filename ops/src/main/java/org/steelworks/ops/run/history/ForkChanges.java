@@ -15,7 +15,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.InvalidMixture;
-import org.steelworks.ops.run.data.AskedWeights;
+import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.replay.ForkKeyRule;
@@ -24,7 +24,8 @@ import org.steelworks.ops.run.replay.RecordedRun;
 /** Compares the recipe of a fork with its parent, and refuses what a fork cannot do. */
 final class ForkChanges {
 
-    private static final List<String> LENGTH_KEYS = List.of("train.steps", "train.epochs", "train.schedule.decay_steps");
+    private static final List<String> LENGTH_KEYS =
+            List.of("train.steps", "train.epochs", "train.schedule.decay_steps");
 
     private ForkChanges() {}
 
@@ -52,7 +53,8 @@ final class ForkChanges {
                 }
             }
         });
-        if (recipe.spec().kind().isFineTuning() && changes.stream().anyMatch(change -> LENGTH_KEYS.contains(change.key()))) {
+        if (recipe.spec().kind().isFineTuning()
+                && changes.stream().anyMatch(change -> LENGTH_KEYS.contains(change.key()))) {
             // steel continue rewrites all of these keys, so a replay needs the old value of each
             LENGTH_KEYS.stream()
                     .filter(key ->
@@ -86,10 +88,13 @@ final class ForkChanges {
         List<String> warnings = new ArrayList<>();
         Setting.texts(recipe.settings()).forEach((key, text) -> {
             // a skipped sample belongs to one step, wherever the fork begins
-            if (text.equals(newest.get(key)) && !text.equals(atForkStep.get(key)) && !key.equals("train.skip_samples")) {
+            if (text.equals(newest.get(key))
+                    && !text.equals(atForkStep.get(key))
+                    && !key.equals("train.skip_samples")) {
                 warnings.add("the fork inherits " + key + "=" + text
                         + " from its parent's newest settings, but the parent trained step " + (step + 1) + " with "
-                        + atForkStep.get(key) + ". To keep that value, fork with --set " + key + "=" + atForkStep.get(key));
+                        + atForkStep.get(key) + ". To keep that value, fork with --set " + key + "="
+                        + atForkStep.get(key));
             }
         });
         parent.ledger().replayChapters().stream()
@@ -133,7 +138,7 @@ final class ForkChanges {
         fork.weights().forEach(weight -> weightsBySet.put(Integer.toString(weightsBySet.size()), weight));
         if (!weightsBySet.isEmpty()) {
             try {
-                AskedWeights.of(spec, weightsBySet);
+                RequestedWeights.of(spec, weightsBySet);
             } catch (InvalidMixture e) {
                 throw new IllegalArgumentException("the mixture cannot change: " + e.getMessage(), e);
             }

@@ -100,7 +100,8 @@ final class ForkFolder {
     }
 
     /** Returns the fingerprint of the fork's step, or null if it is not known. */
-    private Fingerprint writeState(StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
+    private Fingerprint writeState(
+            StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
             throws IOException {
         if (fork.step() == 0) {
             return replay.replay(listener, Replay::fingerprint);
@@ -131,7 +132,8 @@ final class ForkFolder {
         Stream<Path> state = Stream.of(
                         CheckpointFacts.folder(fork.step()), CheckpointFacts.temporaryFolder(fork.step()))
                 .map(checkpoints::resolve);
-        return Stream.concat(Stream.concat(runFiles, state), chapterStarts().stream().map(checkpoints::resolve))
+        return Stream.concat(
+                        Stream.concat(runFiles, state), chapterStarts().stream().map(checkpoints::resolve))
                 .toList();
     }
 
@@ -179,7 +181,8 @@ final class ForkFolder {
         Disk.delete(dir.resolve(UNFINISHED));
     }
 
-    private void write(Fork recorded, StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
+    private void write(
+            Fork recorded, StepReplay replay, Fingerprint workerFingerprint, Path unfinished, Replay.Listener listener)
             throws IOException {
         StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
         StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());

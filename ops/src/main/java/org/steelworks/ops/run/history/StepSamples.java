@@ -59,7 +59,8 @@ public final class StepSamples implements AutoCloseable {
                                 : spec.objective().sampleLength(),
                         roots)
                 .fetching(this::fetch);
-        if (RunTokenizer.candidateFolders(run.dir()).isEmpty() && !S3Copies.areComplete(S3Input.shards(spec, S3Input.Part.ALL))) {
+        if (RunTokenizer.candidateFolders(run.dir()).isEmpty()
+                && !S3Copies.areComplete(S3Input.shards(spec, S3Input.Part.ALL))) {
             try {
                 fetch(file -> file.getParent().endsWith(RunTokenizer.FOLDER));
             } catch (IOException | RuntimeException e) {

@@ -374,7 +374,8 @@ public final class InputResolver {
             JsonNode preparation = json(key, run.resolve(ROWS));
             recordedModel(key, KeptInputs.start(run).orElse(recorded(preparation, "start")));
             recordedModel(key, KeptInputs.tokenizer(run).orElse(recorded(preparation, "tokenizer")));
-            preparation.findValuesAsText("folder")
+            preparation
+                    .findValuesAsText("folder")
                     .forEach(rows -> read(key, run.resolve(ROWS).resolveSibling(rows)));
         }
         addedData(key, run);

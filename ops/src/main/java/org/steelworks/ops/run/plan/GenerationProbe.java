@@ -10,11 +10,11 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Decoder;
+import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.TorchDecoder;
 import org.steelworks.gpu.generate.VectorDecoder;
-import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -36,14 +36,14 @@ final class GenerationProbe {
     private static final int MAX_PROMPT_TOKENS = 512;
     private static final long SEED = 1;
 
-    private static final WritingListener NO_OP_LISTENER = new WritingListener() {
+    private static final GenerationListener NO_OP_LISTENER = new GenerationListener() {
         @Override
         public boolean onToken(Completion.Token generated) {
             return true;
         }
 
         @Override
-        public void onEnd(Completion.End end) {}
+        public void onEnd(Completion.FinishReason end) {}
 
         @Override
         public void onFailure(RuntimeException cause) {
@@ -64,20 +64,25 @@ final class GenerationProbe {
                 try (KernelLibrary library =
                         KernelLibrary.open(Placement.of(run.train().device()))) {
                     double oneLayerSeconds = secondsPerToken(library, run, 1, shape.smallVocab());
-                    double perLayerSeconds = Math.max(0, secondsPerToken(library, run, 2, shape.smallVocab()) - oneLayerSeconds);
-                    double extraVocabSeconds = Math.max(0, secondsPerToken(library, run, 1, shape.largeVocab()) - oneLayerSeconds);
+                    double perLayerSeconds =
+                            Math.max(0, secondsPerToken(library, run, 2, shape.smallVocab()) - oneLayerSeconds);
+                    double extraVocabSeconds =
+                            Math.max(0, secondsPerToken(library, run, 1, shape.largeVocab()) - oneLayerSeconds);
                     ModelSpec model = run.model().spec();
                     double vocabScale = (double) (model.vocabSize() - shape.smallVocab())
                             / Math.max(1, shape.largeVocab() - shape.smallVocab());
                     return run.objective().grpo().newTokens()
-                            * (oneLayerSeconds + perLayerSeconds * (model.layers() - 1) + extraVocabSeconds * Math.max(0, vocabScale));
+                            * (oneLayerSeconds
+                                    + perLayerSeconds * (model.layers() - 1)
+                                    + extraVocabSeconds * Math.max(0, vocabScale));
                 }
             });
         }
     }
 
     /** Measures the seconds of one decoding step for all completions of a prompt, at half the completion length. */
-    private static double secondsPerToken(KernelLibrary library, RunSpec.Training run, int layers, int vocab) throws IOException {
+    private static double secondsPerToken(KernelLibrary library, RunSpec.Training run, int layers, int vocab)
+            throws IOException {
         ParameterTable table = ParameterTable.of(run.model().spec().base().withSize(layers, vocab));
         boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
         FlatVectors initial =
@@ -89,12 +94,14 @@ final class GenerationProbe {
             packed.fill(PackedWeights.Source.of(initial));
             packed.awaitVectorKernels();
             try (VectorModel model = new VectorModel(packed, library.threads())) {
-                return secondsPerToken(new VectorDecoder(model, 0), run.objective().grpo(), prompts);
+                return secondsPerToken(
+                        new VectorDecoder(model, 0), run.objective().grpo(), prompts);
             }
         }
         try (SteelDecoder decoder = new SteelDecoder(library, table, run.train().precision());
                 DeviceVectors weights = decoder.bind(initial)) {
-            return secondsPerToken(new TorchDecoder(decoder, weights, 0), run.objective().grpo(), prompts);
+            return secondsPerToken(
+                    new TorchDecoder(decoder, weights, 0), run.objective().grpo(), prompts);
         }
     }
 
@@ -103,11 +110,13 @@ final class GenerationProbe {
         int[] prompt = new int[Math.max(1, Math.min(grpo.promptTokens() + grpo.newTokens() / 2, maxPromptTokens))];
         int rows = prompts * grpo.completions();
         timeGeneration(decoder, grpo, prompt, rows, LONG_RUN_TOKENS);
-        double extraSeconds = timeGeneration(decoder, grpo, prompt, rows, LONG_RUN_TOKENS) - timeGeneration(decoder, grpo, prompt, rows, SHORT_RUN_TOKENS);
+        double extraSeconds = timeGeneration(decoder, grpo, prompt, rows, LONG_RUN_TOKENS)
+                - timeGeneration(decoder, grpo, prompt, rows, SHORT_RUN_TOKENS);
         return Math.max(0, extraSeconds) / (LONG_RUN_TOKENS - SHORT_RUN_TOKENS) / prompts;
     }
 
-    private static double timeGeneration(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int[] prompt, int rows, int tokens) {
+    private static double timeGeneration(
+            Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int[] prompt, int rows, int tokens) {
         long startNs = System.nanoTime();
         try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, rows)) {
             Sampling sampling = new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED);

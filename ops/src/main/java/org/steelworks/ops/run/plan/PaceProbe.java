@@ -70,7 +70,8 @@ public final class PaceProbe {
         this.workload = workload;
         this.train = objective == null ? run.train() : run.train().withRows(objective.rows());
         this.shape = Shape.of(train, run.model().spec(), workload.length());
-        int maxCopies = Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
+        int maxCopies =
+                Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
         int copies = train.device() == TrainSpec.Device.CUDA ? 1 : Math.min(Math.min(workers, MAX_COPIES), maxCopies);
         this.times = measure(run, shape, Math.max(1, copies));
         this.generationSeconds =
@@ -179,7 +180,8 @@ public final class PaceProbe {
             pace = pace.withReferencePass(train.steps());
         }
         long leaves = (train.leaves() + (long) workers - 1) / workers;
-        pace = pace.withExtraStepTime(leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
+        pace = pace.withExtraStepTime(
+                leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
         if (layout.machines() > 1) {
             double added = network.addedSeconds(
                     layout.traffic(run), pace.stepSeconds(), leaves * train.accumulate(), busyCores, layout.cores());

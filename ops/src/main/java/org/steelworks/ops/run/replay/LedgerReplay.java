@@ -53,7 +53,7 @@ public final class LedgerReplay {
      * @param identity the digest of the run's recipe and these steps' ledger records; see {@link #identity}
      * @param fingerprint this machine's fingerprint
      */
-    public record Sight(String identity, Fingerprint fingerprint) {}
+    public record Inspection(String identity, Fingerprint fingerprint) {}
 
     /**
      * The starting point of a part's replay.
@@ -147,7 +147,7 @@ public final class LedgerReplay {
      * Returns the identity and this machine's fingerprint for these steps. Opens the data and kernels, so it fails
      * early if {@link #verify} could not.
      */
-    public static Sight inspect(Path dir, Path checkpoints, long from, long to) throws IOException {
+    public static Inspection inspect(Path dir, Path checkpoints, long from, long to) throws IOException {
         String identity = identity(dir, from, to);
         if (checkpoints != null && !Files.isDirectory(checkpoints)) {
             throw new NoSuchFileException(
@@ -161,7 +161,7 @@ public final class LedgerReplay {
             RunSetup setup = run.setupOf(to).matching(last);
             try (DeviceThread device = DeviceThread.start(
                     Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(last), 1))) {
-                return new Sight(identity, device.call("look", () -> {
+                return new Inspection(identity, device.call("look", () -> {
                     try (KernelLibrary host = KernelLibrary.open()) {
                         return RunDevice.fingerprint(host, setup);
                     }
@@ -236,7 +236,8 @@ public final class LedgerReplay {
         DeviceThread.useThreads(run.threads(start.fingerprint()));
         try (Replay replay = new Replay(library, run, data, start.base(), start.fingerprint())) {
             ReplayRule.Differs differs = firstDifference(replay, part.from(), part.to());
-            String note = fingerprintMismatch.map(mismatch -> ". Note: " + mismatch).orElse("");
+            String note =
+                    fingerprintMismatch.map(mismatch -> ". Note: " + mismatch).orElse("");
             Reason difference =
                     differs == null ? null : ReasonCode.STEP_DIFFERS.of(differs.step(), differs.what() + note);
             return new Verdict(part.from(), part.to(), start.base().step(), difference);
@@ -260,8 +261,8 @@ public final class LedgerReplay {
                     checkpoints + " holds no checkpoint: the replay begins with step 1, from the initial weights");
             return new Start(part, Base.initial(), chapter.fingerprint());
         }
-        RecoveryRule.Wanted wanted =
-                new RecoveryRule.Wanted(recipeDigest, chapter.fingerprint(), chapter.step(), false);
+        RecoveryRule.Requirements wanted =
+                new RecoveryRule.Requirements(recipeDigest, chapter.fingerprint(), chapter.step(), false);
         CheckpointCatalog.Recovery recovery = catalog.recover(wanted, part.from() - 1);
         if (recovery.lost()) {
             return startFromLaterCheckpoint(part, catalog.list());

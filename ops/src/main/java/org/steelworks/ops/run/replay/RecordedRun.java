@@ -174,7 +174,8 @@ public final class RecordedRun implements Closeable {
 
     /** The thread count in a chapter's fingerprint, or else the recipe's. */
     int threads(Fingerprint fingerprint) {
-        String recordedThreads = fingerprint == null ? null : fingerprint.items().get(DeviceFacts.THREADS);
+        String recordedThreads =
+                fingerprint == null ? null : fingerprint.items().get(DeviceFacts.THREADS);
         return recordedThreads == null ? spec.cluster().threadsPerWorker() : Integer.parseInt(recordedThreads);
     }
 

@@ -91,13 +91,13 @@ public final class Replay implements AutoCloseable {
             RunMemory memory = device.memory();
             open(
                     Base.checkpoint(step, appliedSteps, "replay"),
-                    next -> new HandedOver(memory, new RunStateSource(next)));
+                    next -> new InMemoryState(memory, new RunStateSource(next)));
         }
         return device;
     }
 
     /** The state of the device before a fork. The initial weights still come from the files. */
-    private record HandedOver(RunMemory memory, StateSource files) implements StateSource {
+    private record InMemoryState(RunMemory memory, StateSource files) implements StateSource {
 
         @Override
         public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)

@@ -47,7 +47,8 @@ public final class ReplayPlan {
         List<Part> parts = new ArrayList<>();
         for (Part chapterPart : chapters) {
             Chapter recorded = chapterPart.chapter();
-            Chapter chapter = new Chapter(recorded.number(), recorded.step(), fingerprint(chapterPart, kept), recorded.differs());
+            Chapter chapter =
+                    new Chapter(recorded.number(), recorded.step(), fingerprint(chapterPart, kept), recorded.differs());
             long from = chapterPart.from();
             for (Kept checkpoint : kept) {
                 if (checkpoint.step() >= from

@@ -52,7 +52,8 @@ public final class RunStateSource implements StateSource {
             description.append(setup.train().seed());
         } else {
             for (Path file : Disk.list(Path.of(setup.init()))) {
-                description.append(' ')
+                description
+                        .append(' ')
                         .append(file.getFileName())
                         .append(' ')
                         .append(Files.size(file))

@@ -55,7 +55,8 @@ public final class StepReplay {
         this.part = ReplayPlan.chapters(run.ledger().replayChapters(), stepInChapter, stepInChapter)
                 .get(0);
         Chapter chapter = part.chapter();
-        RecoveryRule.Wanted expected = new RecoveryRule.Wanted(digest, chapter.fingerprint(), chapter.step(), false);
+        RecoveryRule.Requirements expected =
+                new RecoveryRule.Requirements(digest, chapter.fingerprint(), chapter.step(), false);
         this.recovery = Files.isDirectory(run.checkpoints())
                 ? new CheckpointCatalog(new DirectoryStore(run.checkpoints())).recover(expected, step)
                 : new CheckpointCatalog.Recovery(null, true, chapter.step() > 0, ReasonCode.NO_CHECKPOINT.of());

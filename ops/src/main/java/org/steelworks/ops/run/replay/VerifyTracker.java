@@ -37,7 +37,8 @@ public final class VerifyTracker {
         total = parts.stream().mapToLong(Part::steps).sum();
         for (Part part : parts) {
             Optional<VerifiedPart> before = earlierVerdicts.stream()
-                    .filter(verdict -> verdict.from() == part.from() && verdict.to() == part.to() && verdict.base() != null)
+                    .filter(verdict ->
+                            verdict.from() == part.from() && verdict.to() == part.to() && verdict.base() != null)
                     .filter(verdict -> verdict.difference() == null)
                     .findFirst();
             if (before.isPresent()) {

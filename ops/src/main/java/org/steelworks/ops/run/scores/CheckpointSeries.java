@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
-import org.steelworks.checkpoint.catalog.CheckpointLocation.Whole;
+import org.steelworks.checkpoint.catalog.CheckpointLocation.CompleteCheckpoint;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.ops.run.files.RunEnd;
@@ -26,7 +26,7 @@ public final class CheckpointSeries {
     private final Path run;
     private final EvalSpec spec;
     private final Clock clock;
-    private final Set<Whole> done = new HashSet<>();
+    private final Set<CompleteCheckpoint> done = new HashSet<>();
 
     private CheckpointSeries(Path run, EvalSpec spec, Clock clock) {
         this.run = run;
@@ -54,18 +54,21 @@ public final class CheckpointSeries {
     /** Returns the next action: score a checkpoint, wait or end. */
     public NextCheckpoint next() throws IOException {
         Optional<String> end = RunEnd.reason(run, clock.instant());
-        List<Whole> complete = CheckpointLocation.completeCheckpoints(run);
+        List<CompleteCheckpoint> complete = CheckpointLocation.completeCheckpoints(run);
         if (!done.containsAll(complete)) {
             List<Score> scores = ScoreCurve.valid(ScoresFile.read(run));
             complete.stream().filter(checkpoint -> isScored(checkpoint, scores)).forEach(done::add);
         }
         return NextCheckpointRule.decide(
-                complete.stream().map(Whole::step).toList(),
-                done.stream().filter(complete::contains).map(Whole::step).collect(Collectors.toSet()),
+                complete.stream().map(CompleteCheckpoint::step).toList(),
+                done.stream()
+                        .filter(complete::contains)
+                        .map(CompleteCheckpoint::step)
+                        .collect(Collectors.toSet()),
                 end);
     }
 
-    private boolean isScored(Whole checkpoint, List<Score> scores) {
+    private boolean isScored(CompleteCheckpoint checkpoint, List<Score> scores) {
         return spec.tasks().stream().allMatch(task -> scores.stream()
                 .anyMatch(score -> score.step() == checkpoint.step()
                         && score.chapter() == checkpoint.chapter()
@@ -79,7 +82,9 @@ public final class CheckpointSeries {
 
     /** Marks a checkpoint as scored or skipped. It is not returned again, even if no score was stored. */
     public void done(long step) throws IOException {
-        CheckpointLocation.completeCheckpoints(run).stream().filter(checkpoint -> checkpoint.step() == step).forEach(done::add);
+        CheckpointLocation.completeCheckpoints(run).stream()
+                .filter(checkpoint -> checkpoint.step() == step)
+                .forEach(done::add);
     }
 
     /** Returns the reason to skip a checkpoint whose evaluation failed, or empty if it exists and is intact. */

@@ -58,7 +58,7 @@ public final class RunScores {
             throws IOException {
         long chapter = CheckpointLocation.completeCheckpoints(run).stream()
                 .filter(checkpoint -> checkpoint.step() == step)
-                .mapToLong(CheckpointLocation.Whole::chapter)
+                .mapToLong(CheckpointLocation.CompleteCheckpoint::chapter)
                 .findFirst()
                 .orElse(1);
         List<Score> scores = new ArrayList<>();

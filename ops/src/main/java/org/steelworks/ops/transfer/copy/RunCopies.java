@@ -155,10 +155,13 @@ public final class RunCopies {
     public CompletionStage<Done> fetch(RunSetup setup, GenerationPlan plan, String node) {
         RunId run = setup.run();
         CompletionStage<Done> completed = CompletableFuture.completedFuture(Done.getInstance());
-        CompletionStage<Done> start =
-                lacksInitialModel(setup, plan.base()) ? fetchOnce(init(run), target -> fetchInitialModel(run, target)) : completed;
+        CompletionStage<Done> start = lacksInitialModel(setup, plan.base())
+                ? fetchOnce(init(run), target -> fetchInitialModel(run, target))
+                : completed;
         CompletionStage<Done> buckets = lacksBuckets(run, plan)
-                ? fetchOnce(checkpoints(run).resolve(plan.base().checkpoint()), target -> fetchBuckets(run, plan, node, target))
+                ? fetchOnce(
+                        checkpoints(run).resolve(plan.base().checkpoint()),
+                        target -> fetchBuckets(run, plan, node, target))
                 : completed;
         return start.thenCombine(buckets, (one, other) -> one);
     }
@@ -168,7 +171,8 @@ public final class RunCopies {
      * on this node yet.
      */
     public CompletionStage<Path> fetchModel(RunId run) {
-        return fetchOnce(init(run), target -> Patterns.retry(() -> host(run), LOOKUP_RETRIES, Duration.ofSeconds(1), system)
+        return fetchOnce(init(run), target -> Patterns.retry(
+                                () -> host(run), LOOKUP_RETRIES, Duration.ofSeconds(1), system)
                         .thenCompose(found -> Files.isDirectory(target)
                                 ? CompletableFuture.completedFuture(Done.getInstance())
                                 : fetchInitialModel(run, target)))
@@ -216,8 +220,8 @@ public final class RunCopies {
                 .thenCompose(host -> Source.completionStage(fetchManifest(host, folder))
                         .mapConcat(manifest -> copy.prepare(
                                 manifest.toArray(), plan.generation().heldOn(node)))
-                        .mapAsync(
-                                1, entry -> fetchBucket(host, folder, entry, target).thenApply(done -> entry))
+                        .mapAsync(1, entry -> fetchBucket(host, folder, entry, target)
+                                .thenApply(done -> entry))
                         .async(ActorAttributes.IODispatcher().dispatcher())
                         .runForeach(copy::markPresent, system))
                 .thenApply(done -> {

@@ -38,7 +38,7 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
 
     public sealed interface Command {}
 
-    private record Asked(ToHost message) implements Command {}
+    private record Request(ToHost message) implements Command {}
 
     private final Path checkpoints;
     /** Null if the run starts from random weights. */
@@ -54,16 +54,16 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
         super(context);
         this.checkpoints = checkpoints;
         this.init = init;
-        ActorRef<ToHost> adapter = context.messageAdapter(ToHost.class, Asked::new);
+        ActorRef<ToHost> adapter = context.messageAdapter(ToHost.class, Request::new);
         context.getSystem().receptionist().tell(Receptionist.register(CopyProtocol.key(run), adapter));
     }
 
     @Override
     public Receive<Command> createReceive() {
-        return newReceiveBuilder().onMessage(Asked.class, this::handleRequest).build();
+        return newReceiveBuilder().onMessage(Request.class, this::handleRequest).build();
     }
 
-    private Behavior<Command> handleRequest(Asked request) {
+    private Behavior<Command> handleRequest(Request request) {
         if (request.message() instanceof ListFiles list) {
             list.replyTo().tell(listFiles(list));
         } else if (request.message() instanceof Read read) {

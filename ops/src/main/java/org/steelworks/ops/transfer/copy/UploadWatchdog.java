@@ -23,7 +23,9 @@ final class UploadWatchdog {
      * @param send runs the given source
      */
     static <T> CompletionStage<T> upload(
-            Source<ByteString, ?> bytes, Duration idleTimeout, Function<Source<ByteString, ?>, CompletionStage<T>> send) {
+            Source<ByteString, ?> bytes,
+            Duration idleTimeout,
+            Function<Source<ByteString, ?>, CompletionStage<T>> send) {
         CompletableFuture<T> reply = new CompletableFuture<>();
         long startNs = System.nanoTime();
         Source<ByteString, ?> watched = bytes.backpressureTimeout(idleTimeout)

@@ -66,11 +66,12 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
         }
     }
 
-    private void add(Contents contents, String archiveDir, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
+    private void add(
+            Contents contents, String archiveDir, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
             throws IOException {
         model.notes().forEach(note -> contents.note(archiveDir + ": " + note));
-        contents.note(
-                archiveDir + ": the model of step " + checkpoint.manifest().facts().step());
+        contents.note(archiveDir + ": the model of step "
+                + checkpoint.manifest().facts().step());
         Path tokenizer = run.resolve(RunTokenizer.FOLDER);
         run.files(tokenizer, 1);
         ModelUsage usage = ModelUsage.PRETRAINED;
@@ -104,7 +105,8 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
         }
     }
 
-    private static ModelUsage usage(Contents contents, String archiveDir, JobFolder run, Path tokenizer) throws IOException {
+    private static ModelUsage usage(Contents contents, String archiveDir, JobFolder run, Path tokenizer)
+            throws IOException {
         boolean recorded = Files.exists(run.resolve("examples/prompt.json"));
         run.resolve("examples/rows.json");
         Optional<TrainedPrompt> prompt = TrainedPrompt.insideRun(tokenizer);

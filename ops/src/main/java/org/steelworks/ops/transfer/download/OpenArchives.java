@@ -23,10 +23,10 @@ final class OpenArchives {
 
     private static final Logger LOG = LoggerFactory.getLogger(OpenArchives.class);
 
-    private record Held(JobId job, Archive archive, long usedNs) {}
+    private record Entry(JobId job, Archive archive, long usedNs) {}
 
     /** The least recently used comes first. */
-    private final Map<String, Held> open = new LinkedHashMap<>();
+    private final Map<String, Entry> open = new LinkedHashMap<>();
 
     private final LongSupplier nanoTime;
     private boolean closed;
@@ -43,7 +43,7 @@ final class OpenArchives {
         }
         synchronized (this) {
             if (!open.containsKey(version) && !isFull()) {
-                open.put(version, new Held(job, archive, nanoTime.getAsLong()));
+                open.put(version, new Entry(job, archive, nanoTime.getAsLong()));
                 return true;
             }
         }
@@ -57,22 +57,22 @@ final class OpenArchives {
 
     /** Returns the archive and marks it as used, or returns null if that version is not open. */
     synchronized Archive use(String version) {
-        Held entry = open.remove(version);
+        Entry entry = open.remove(version);
         if (entry == null) {
             return null;
         }
-        open.put(version, new Held(entry.job(), entry.archive(), nanoTime.getAsLong()));
+        open.put(version, new Entry(entry.job(), entry.archive(), nanoTime.getAsLong()));
         return entry.archive();
     }
 
     /** Returns null if that version is not open or belongs to another job. */
     synchronized Archive use(JobId job, String version) {
-        Held entry = open.get(version);
+        Entry entry = open.get(version);
         return entry != null && entry.job().equals(job) ? use(version) : null;
     }
 
     void remove(String version) {
-        Held entry;
+        Entry entry;
         synchronized (this) {
             entry = open.remove(version);
         }

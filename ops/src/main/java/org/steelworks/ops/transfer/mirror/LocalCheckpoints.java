@@ -61,7 +61,8 @@ final class LocalCheckpoints {
             try {
                 Path manifest = checkpoint.resolve(Manifest.FILE);
                 BasicFileAttributes attributes = Files.readAttributes(manifest, BasicFileAttributes.class);
-                Stamp stamp = new Stamp(Long.parseLong(name.group(1)), attributes.fileKey(), attributes.lastModifiedTime());
+                Stamp stamp =
+                        new Stamp(Long.parseLong(name.group(1)), attributes.fileKey(), attributes.lastModifiedTime());
                 if (!digests.containsKey(stamp)) {
                     digests.put(stamp, FileUploads.sha256(manifest));
                 }

@@ -112,7 +112,10 @@ record MirrorIndex(
     }
 
     MirrorIndex next(
-            Writer newWriter, List<StoredFile> newFiles, List<Long> newChapters, List<StoredCheckpoint> newCheckpoints) {
+            Writer newWriter,
+            List<StoredFile> newFiles,
+            List<Long> newChapters,
+            List<StoredCheckpoint> newCheckpoints) {
         return new MirrorIndex(FORMAT, revision + 1, newWriter, newFiles, newChapters, newCheckpoints);
     }
 

@@ -44,18 +44,22 @@ final class MirrorRetentionRule {
             int keep,
             long keepEvery) {
         List<StoredCheckpoint> valid = stored.stream()
-                .filter(checkpoint -> checkpoint.manifest().equals(local.get(checkpoint.step())) || !withdrawn.test(checkpoint.step()))
+                .filter(checkpoint -> checkpoint.manifest().equals(local.get(checkpoint.step()))
+                        || !withdrawn.test(checkpoint.step()))
                 .toList();
         List<Long> expired = RetentionRule.decide(
                         valid.stream()
-                                .map(checkpoint -> new RetentionRule.Published(checkpoint.step(), true, checkpoint.timed()))
+                                .map(checkpoint ->
+                                        new RetentionRule.Published(checkpoint.step(), true, checkpoint.timed()))
                                 .toList(),
                         keep,
                         step -> local.containsKey(step)
                                 || pinned.contains(step)
                                 || (keepEvery > 0 && step % keepEvery == 0))
                 .delete();
-        return valid.stream().filter(checkpoint -> !expired.contains(checkpoint.step())).toList();
+        return valid.stream()
+                .filter(checkpoint -> !expired.contains(checkpoint.step()))
+                .toList();
     }
 
     /**

@@ -126,7 +126,8 @@ public final class MirrorWriter implements AutoCloseable {
                                 != file.blocks().get(i).bytes()))
                 .forEach(file -> lost.add(file.name()));
         List<StoredCheckpoint> intact = index.checkpoints().stream()
-                .filter(checkpoint -> checkpoint.step() <= lastIntact && bytes.getOrDefault(checkpoint.key(), -1L) >= checkpoint.bytes())
+                .filter(checkpoint -> checkpoint.step() <= lastIntact
+                        && bytes.getOrDefault(checkpoint.key(), -1L) >= checkpoint.bytes())
                 .toList();
         return index.next(self, index.files(), index.chapters(), intact);
     }

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param dir the jobs folder
  */
-public record CatchUp(ActorSystem<?> system, Path dir, StandbyBook book) implements Consumer<Path> {
+public record CatchUp(ActorSystem<?> system, Path dir, StandbyTracker book) implements Consumer<Path> {
     private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
 
     @Override

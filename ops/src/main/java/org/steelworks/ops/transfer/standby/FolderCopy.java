@@ -208,8 +208,8 @@ record FolderCopy(Path dir, Source source) {
      * from the source's.
      */
     private boolean appendMissing(String name, Path target, long bytes) throws IOException {
-        try (FileChannel channel =
-                FileChannel.open(target, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = FileChannel.open(
+                target, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             while (channel.size() < bytes) {
                 long from = channel.size();
                 Piece piece = source.read(name, from, JobsFolder.precedingDigest(channel, from));

@@ -44,11 +44,11 @@ final class JobsFolder implements Source {
     private static final long ACTIVE_NS = 120_000_000_000L;
 
     private final Path dir;
-    private final StandbyBook tracker;
+    private final StandbyTracker tracker;
     private final LongSupplier nanoTime;
     private final Map<String, Long> seenNs = new HashMap<>();
 
-    JobsFolder(Path dir, StandbyBook tracker, LongSupplier nanoTime) {
+    JobsFolder(Path dir, StandbyTracker tracker, LongSupplier nanoTime) {
         this.dir = dir;
         this.tracker = tracker;
         this.nanoTime = nanoTime;
@@ -122,7 +122,9 @@ final class JobsFolder implements Source {
                     files.put(
                             name,
                             new FileFacts(
-                                    name, attributes.size(), attributes.lastModifiedTime().toMillis()));
+                                    name,
+                                    attributes.size(),
+                                    attributes.lastModifiedTime().toMillis()));
                 }
                 return FileVisitResult.CONTINUE;
             }

@@ -29,9 +29,9 @@ public final class JobsFolderHost extends AbstractBehavior<ToHost> {
     public static final String NAME = "jobs-folder";
 
     private final JobsFolder folder;
-    private final StandbyBook tracker;
+    private final StandbyTracker tracker;
 
-    private JobsFolderHost(ActorContext<ToHost> context, Path dir, StandbyBook tracker) {
+    private JobsFolderHost(ActorContext<ToHost> context, Path dir, StandbyTracker tracker) {
         super(context);
         this.folder = new JobsFolder(dir, tracker, System::nanoTime);
         this.tracker = tracker;
@@ -39,7 +39,7 @@ public final class JobsFolderHost extends AbstractBehavior<ToHost> {
     }
 
     /** @param tracker receives the standby nodes' acknowledgements */
-    public static Behavior<ToHost> create(Path dir, StandbyBook tracker) {
+    public static Behavior<ToHost> create(Path dir, StandbyTracker tracker) {
         return Behaviors.setup(context -> new JobsFolderHost(context, dir, tracker));
     }
 

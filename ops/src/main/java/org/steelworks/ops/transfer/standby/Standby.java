@@ -37,7 +37,7 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
 public final class Standby extends AbstractBehavior<Standby.Command> {
     private static final Duration RECORDS_INTERVAL = Duration.ofMillis(100);
     private static final Duration SUBFOLDERS_INTERVAL = Duration.ofSeconds(1);
-    /** The interval for repeating an acknowledgement. It must be well below {@link StandbyBook#ACK_TIMEOUT_NS}. */
+    /** The interval for repeating an acknowledgement. It must be well below {@link StandbyTracker#ACK_TIMEOUT_NS}. */
     private static final long ACK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     /** The interval for rescanning all runs. Inactive runs change only through user actions. */
     private static final long RESCAN_INTERVAL_NS = TimeUnit.MINUTES.toNanos(10);
@@ -48,16 +48,16 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
 
     public sealed interface Command {}
 
-    private record Look() implements Command {}
+    private record Poll() implements Command {}
 
     private record Hosts(Set<ActorRef<ToHost>> hosts) implements Command {}
 
-    private record Said(long change, long atNs) {}
+    private record Ack(long change, long atNs) {}
 
     private final Path dir;
     private final String node;
     private final boolean subfolders;
-    private final Map<String, Said> sentAcks = new HashMap<>();
+    private final Map<String, Ack> sentAcks = new HashMap<>();
     /** Inactive runs that remain to be copied in the current rescan. */
     private final Deque<String> inactiveRuns = new ArrayDeque<>();
 
@@ -75,7 +75,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, listing -> new Hosts(listing.getServiceInstances(StandbyProtocol.HOSTS)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(StandbyProtocol.HOSTS, listings));
-        timers.startTimerWithFixedDelay(new Look(), subfolders ? SUBFOLDERS_INTERVAL : RECORDS_INTERVAL);
+        timers.startTimerWithFixedDelay(new Poll(), subfolders ? SUBFOLDERS_INTERVAL : RECORDS_INTERVAL);
     }
 
     /**
@@ -97,7 +97,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
                     hosts = changed.hosts();
                     return this;
                 })
-                .onMessage(Look.class, poll -> {
+                .onMessage(Poll.class, poll -> {
                     poll();
                     return this;
                 })
@@ -106,7 +106,9 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
 
     private void poll() {
         ActorRef<ToHost> host = hosts.stream()
-                .filter(candidate -> leaderAddress().filter(candidate.path().address()::equals).isPresent())
+                .filter(candidate -> leaderAddress()
+                        .filter(candidate.path().address()::equals)
+                        .isPresent())
                 .findAny()
                 .orElse(null);
         if (host == null) {
@@ -150,7 +152,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
     }
 
     private void replicate(FolderCopy copy, Change run) {
-        Said lastAck = sentAcks.get(run.run());
+        Ack lastAck = sentAcks.get(run.run());
         long now = System.nanoTime();
         if (lastAck != null && lastAck.change() == run.change() && now - lastAck.atNs() < ACK_INTERVAL_NS) {
             return;
@@ -162,7 +164,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
             warn(run.run(), e);
             change = -1;
         }
-        sentAcks.put(run.run(), new Said(change, now));
+        sentAcks.put(run.run(), new Ack(change, now));
         leaderHost.tell(new Copied(node, run.run(), change, subfolders));
     }
 

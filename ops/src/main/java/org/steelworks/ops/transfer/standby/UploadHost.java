@@ -42,7 +42,8 @@ public final class UploadHost extends AbstractBehavior<ToHost> {
     private static final int MAX_CONCURRENT_COPIES = 4;
 
     private final UploadStore store;
-    private final ExecutorService threads = Executors.newFixedThreadPool(MAX_CONCURRENT_COPIES, Daemons.named("upload-copy"));
+    private final ExecutorService threads =
+            Executors.newFixedThreadPool(MAX_CONCURRENT_COPIES, Daemons.named("upload-copy"));
     /** The copies in progress. Each completes with an error message, or with the empty string on success. */
     private final Map<UploadId, CompletableFuture<String>> copying = new HashMap<>();
 

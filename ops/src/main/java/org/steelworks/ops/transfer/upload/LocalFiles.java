@@ -52,7 +52,8 @@ public record LocalFiles(Path root, SortedMap<String, BasicFileAttributes> files
                     return FileVisitResult.CONTINUE;
                 }
                 if (!attributes.isRegularFile()) {
-                    throw refused(file + (attributes.isSymbolicLink() ? " is a broken link" : " is not a regular file"));
+                    throw refused(
+                            file + (attributes.isSymbolicLink() ? " is a broken link" : " is not a regular file"));
                 }
                 files.put(root.getParent().relativize(file).toString(), attributes);
                 if (files.size() > maxFiles) {

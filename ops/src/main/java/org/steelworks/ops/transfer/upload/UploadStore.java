@@ -159,8 +159,8 @@ public final class UploadStore {
         if (additional > 0 && used + additional > quota) {
             throw new UploadRefused(
                     Reason.QUOTA,
-                    "the upload needs " + ByteSize.text(additional) + ", and the token already uses " + ByteSize.text(used)
-                            + " of its quota of " + ByteSize.text(quota),
+                    "the upload needs " + ByteSize.text(additional) + ", and the token already uses "
+                            + ByteSize.text(used) + " of its quota of " + ByteSize.text(quota),
                     "Remove uploads with steel uploads rm, or ask an administrator to raise steel.uploads.quota or to"
                             + " create the token with --upload-quota");
         }

@@ -21,7 +21,10 @@ public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies)
         ActorSystem<?> system = users.system();
         system.scheduler()
                 .scheduleWithFixedDelay(
-                        INITIAL_DELAY, SWEEP_INTERVAL, this::sweep, system.dispatchers().lookup(DispatcherSelector.blocking()));
+                        INITIAL_DELAY,
+                        SWEEP_INTERVAL,
+                        this::sweep,
+                        system.dispatchers().lookup(DispatcherSelector.blocking()));
     }
 
     /**

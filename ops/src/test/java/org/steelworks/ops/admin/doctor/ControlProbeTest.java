@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.admin.doctor.ControlTry.Reach;
+import org.steelworks.ops.admin.doctor.ControlProbeResult.Reach;
 import org.steelworks.ops.admin.join.Authority;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.JoinKeys;
@@ -54,7 +54,7 @@ class ControlProbeTest {
         return new ControlProbe(context, Duration.ofSeconds(2), Duration.ofMillis(500));
     }
 
-    private ControlTry reach(ServerSocket server) throws IOException {
+    private ControlProbeResult reach(ServerSocket server) throws IOException {
         return probe(keys(authority, LOOPBACK).context()).reach(LOOPBACK, server.getLocalPort());
     }
 
@@ -85,9 +85,10 @@ class ControlProbeTest {
     @Test
     void shouldBeAcceptedByItsCluster() throws IOException {
         try (ServerSocket server = startTlsServer(keys(authority, LOOPBACK))) {
-            ControlTry result = reach(server);
+            ControlProbeResult result = reach(server);
 
-            assertThat(result).isEqualTo(new ControlTry(LOOPBACK, LOOPBACK, server.getLocalPort(), Reach.LET_IN, ""));
+            assertThat(result)
+                    .isEqualTo(new ControlProbeResult(LOOPBACK, LOOPBACK, server.getLocalPort(), Reach.LET_IN, ""));
         }
     }
 
@@ -108,11 +109,14 @@ class ControlProbeTest {
         JoinBundle untrustedBundle = bundle(Authority.create(dir.resolve("other")), LOOPBACK);
         KeyStore keys = KeyStore.getInstance("PKCS12");
         keys.load(
-                new ByteArrayInputStream(untrustedBundle.keyStore()), untrustedBundle.password().toCharArray());
+                new ByteArrayInputStream(untrustedBundle.keyStore()),
+                untrustedBundle.password().toCharArray());
         KeyManagerFactory factory = KeyManagerFactory.getInstance("PKIX");
         factory.init(keys, untrustedBundle.password().toCharArray());
         KeyStore trust = KeyStore.getInstance("PKCS12");
-        trust.load(new ByteArrayInputStream(memberBundle.trustStore()), memberBundle.password().toCharArray());
+        trust.load(
+                new ByteArrayInputStream(memberBundle.trustStore()),
+                memberBundle.password().toCharArray());
         TrustManagerFactory trusted = TrustManagerFactory.getInstance("PKIX");
         trusted.init(trust);
         SSLContext untrustedContext = SSLContext.getInstance("TLSv1.3");
@@ -122,7 +126,7 @@ class ControlProbeTest {
         // Repeat, because the server may close before or after the client has sent the end of the handshake.
         for (int attempt = 0; attempt < 40; attempt++) {
             try (ServerSocket server = startTlsServer(nodeKeys)) {
-                ControlTry result = probe(untrustedContext).reach(LOOPBACK, server.getLocalPort());
+                ControlProbeResult result = probe(untrustedContext).reach(LOOPBACK, server.getLocalPort());
                 assertThat(result.reach()).as(result.detail()).isEqualTo(Reach.NOT_LET_IN);
             }
         }

@@ -8,30 +8,30 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.steelworks.ops.admin.doctor.ControlTry.Reach;
+import org.steelworks.ops.admin.doctor.ControlProbeResult.Reach;
 import org.steelworks.ops.admin.doctor.Finding.State;
-import org.steelworks.ops.admin.join.HostPlace;
+import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.LoopbackRule;
 
 class JoinRuleTest {
     private static final Instant ISSUED = Instant.parse("2026-03-01T12:00:00Z");
-    private static final HostPlace HERE = new HostPlace(true, true, false, List.of("10.0.0.2"));
+    private static final HostLocation HERE = new HostLocation(true, true, false, List.of("10.0.0.2"));
     private static final List<JoinFacts.Port> FREE = List.of(
             new JoinFacts.Port(false, 7701, ""),
             new JoinFacts.Port(true, 7710, ""),
             new JoinFacts.Port(true, 7711, ""));
 
     private Instant now = ISSUED.plusSeconds(600);
-    private HostPlace location = HERE;
+    private HostLocation location = HERE;
     private Optional<LoopbackRule.Problem> loopback = Optional.empty();
     private List<JoinFacts.Port> ports = FREE;
-    private List<ControlTry> controls = List.of(probeResult(Reach.LET_IN, ""));
+    private List<ControlProbeResult> controls = List.of(probeResult(Reach.LET_IN, ""));
     private int mtu = 1500;
     private long sharedFree = 64L << 20;
     private int socketBuffer = 2 << 20;
 
-    private static ControlTry probeResult(Reach reach, String detail) {
-        return new ControlTry("10.0.0.2", "10.0.0.1", 7701, reach, detail);
+    private static ControlProbeResult probeResult(Reach reach, String detail) {
+        return new ControlProbeResult("10.0.0.2", "10.0.0.1", 7701, reach, detail);
     }
 
     private List<Finding> findings() {
@@ -49,15 +49,16 @@ class JoinRuleTest {
                         ports,
                         controls,
                         mtu,
-                        new JoinFacts.Needs(1408, Path.of("/dev/shm"), 40L << 20, 2 << 20),
+                        new JoinFacts.Requirements(1408, Path.of("/dev/shm"), 40L << 20, 2 << 20),
                         sharedFree,
                         socketBuffer));
     }
 
     /** Asserts that exactly one finding is not OK, and returns it. */
     private Finding fault() {
-        List<Finding> faults =
-                findings().stream().filter(finding -> finding.state() != State.OK).toList();
+        List<Finding> faults = findings().stream()
+                .filter(finding -> finding.state() != State.OK)
+                .toList();
         assertThat(faults).hasSize(1);
         assertThat(faults.get(0).advice()).isNotEmpty();
         return faults.get(0);
@@ -66,7 +67,8 @@ class JoinRuleTest {
     @Test
     void shouldListPassingChecks() {
         assertThat(findings())
-                .allMatch(finding -> finding.state() == State.OK && finding.advice().isEmpty())
+                .allMatch(finding ->
+                        finding.state() == State.OK && finding.advice().isEmpty())
                 .extracting(Finding::item)
                 .containsExactly(
                         "address",
@@ -85,11 +87,11 @@ class JoinRuleTest {
 
     @Test
     void shouldNameTheAddressThatTheFileIsFor() {
-        location = new HostPlace(true, false, false, List.of("10.0.0.3", "10.1.0.3"));
+        location = new HostLocation(true, false, false, List.of("10.0.0.3", "10.1.0.3"));
         assertThat(fault().found())
                 .isEqualTo("the file is for the machine at 10.0.0.2, and this one has 10.0.0.3, 10.1.0.3");
 
-        location = new HostPlace(false, false, false, List.of());
+        location = new HostLocation(false, false, false, List.of());
         assertThat(fault().found()).contains("a name that cannot be resolved here");
     }
 

@@ -44,7 +44,9 @@ class JoinBundleTest {
         nodeCertificate.verify(
                 certificate(bundle.trustStore(), bundle.password(), "authority").getPublicKey());
         assertThat(nodeCertificate.getSubjectAlternativeNames()).containsExactly(List.of(7, "192.0.2.7"));
-        assertThat(nodeCertificate.getBasicConstraints()).as("it signs nobody else").isEqualTo(-1);
+        assertThat(nodeCertificate.getBasicConstraints())
+                .as("it signs nobody else")
+                .isEqualTo(-1);
         assertThat(certificate(named.keyStore(), named.password(), "node").getSubjectAlternativeNames())
                 .containsExactly(List.of(2, "gpu-3.example.org"));
     }
@@ -113,7 +115,8 @@ class JoinBundleTest {
         issue("gpu-2", "127.0.0.1").write(truncated);
         Files.write(truncated, java.util.Arrays.copyOf(Files.readAllBytes(truncated), 500));
 
-        assertThatThrownBy(() -> JoinBundle.read(truncated)).hasMessageContaining("or was truncated when it was copied");
+        assertThatThrownBy(() -> JoinBundle.read(truncated))
+                .hasMessageContaining("or was truncated when it was copied");
         assertThatThrownBy(() -> JoinBundle.read(dir.resolve("none.join")))
                 .hasMessageContaining("there is no such file");
         Path other = Files.writeString(dir.resolve("other.join"), "{\"format\": 2}");
@@ -148,8 +151,8 @@ class JoinBundleTest {
 
     @Test
     void shouldWarnOfAMachineNameOnLoopbackWhileAllControlNodesAreHere() {
-        HostPlace debian = new HostPlace(true, true, true, List.of("10.0.0.2"));
-        HostPlace elsewhere = new HostPlace(true, false, false, List.of("10.0.0.2"));
+        HostLocation debian = new HostLocation(true, true, true, List.of("10.0.0.2"));
+        HostLocation elsewhere = new HostLocation(true, false, false, List.of("10.0.0.2"));
 
         LoopbackRule.Problem problem =
                 LoopbackRule.decide("mill", debian, List.of(debian)).orElseThrow();

@@ -257,8 +257,8 @@ class RegistryTest {
         serve(control.port());
 
         String key = Files.readString(certificates.resolve("data.key"));
-        Current current =
-                new RegistryClient(JoinKeys.of(remaining).context(), control.control()).ask(new Fetch(0), Current.class);
+        Current current = new RegistryClient(JoinKeys.of(remaining).context(), control.control())
+                .ask(new Fetch(0), Current.class);
         assertThat(current.dataKeys()).containsExactly(key).doesNotContain(revoked.dataKey());
         assertThat(current.revoked().times().get("a")).isAfter(before);
         assertThat(RegistryService.revocation(revoked)).contains("the certificate of a was revoked");

@@ -172,7 +172,8 @@ class RenewalTest {
         return bundle;
     }
 
-    private static X509Certificate oldCertificate(X500Name subject, KeyPair subjectKeys, KeyPair signer) throws Exception {
+    private static X509Certificate oldCertificate(X500Name subject, KeyPair subjectKeys, KeyPair signer)
+            throws Exception {
         boolean authority = subject.equals(AUTHORITY);
         Instant now = Instant.now();
         JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(

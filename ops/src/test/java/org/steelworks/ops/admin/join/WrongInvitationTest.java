@@ -16,8 +16,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 
 /** A damaged invitation, and a damaged request to the registry port, are refused. */
 @ExtendWith(SeedExtension.class)
@@ -26,17 +26,18 @@ class WrongInvitationTest implements Fuzzed {
 
     @Test
     void shouldReadOrRefuseAnyBytes(@TempDir Path folder, Random random) throws Exception {
-        for (WrongInputs reader : readers(folder)) {
+        for (MalformedInputs reader : readers(folder)) {
             reader.run(150, random);
         }
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws Exception {
+    public List<MalformedInputs> readers(Path folder) throws Exception {
         Path certificates = folder.resolve("certs");
         List<String> control = List.of("127.0.0.1:7701");
         Authority authority = Authority.create(certificates);
-        JoinBundle controlBundle = JoinBundle.issue(authority, "node-1", "127.0.0.1", 7701, 0, List.of("control"), control, null);
+        JoinBundle controlBundle =
+                JoinBundle.issue(authority, "node-1", "127.0.0.1", 7701, 0, List.of("control"), control, null);
         Files.write(certificates.resolve(Authority.CONTROL_FILE), control);
         Invitation invitation = Invitation.issue(certificates, 1, Duration.ofHours(1), List.of("gpu"));
         Path file = folder.resolve("workers.invite");
@@ -50,12 +51,12 @@ class WrongInvitationTest implements Fuzzed {
         byte[] key = Certificates.generateKeyPair().getPublic().getEncoded();
         RegistryProtocol.write(request, new RegistryProtocol.Enrol(invitation, "a", "a.example", key, new byte[70]));
         return List.of(
-                new WrongInputs(
+                new MalformedInputs(
                         List.of(Files.readAllBytes(file)),
                         IOException.class,
                         MAX_MEMORY,
                         input -> Invitation.read(Files.write(file, input))),
-                new WrongInputs(
+                new MalformedInputs(
                         List.of(request.toByteArray()),
                         IOException.class,
                         MAX_MEMORY,

@@ -25,7 +25,8 @@ class EvalCommandTest {
         model = TinyModel.write(folder.resolve("model"));
         benchmark = folder.resolve("exam");
         Files.createDirectories(benchmark.resolve("test"));
-        Files.writeString(benchmark.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,B\n1,水,1,2,3,4,A\n");
+        Files.writeString(
+                benchmark.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,B\n1,水,1,2,3,4,A\n");
     }
 
     @Test
@@ -118,7 +119,8 @@ class EvalCommandTest {
     }
 
     private CliRun eval(String tasks, Object... more) {
-        Object[] arguments = {"eval", "--model", model, "--tasks", tasks, "--data", benchmark, "--out", folder.resolve("out")
+        Object[] arguments = {
+            "eval", "--model", model, "--tasks", tasks, "--data", benchmark, "--out", folder.resolve("out")
         };
         Object[] all = java.util.Arrays.copyOf(arguments, arguments.length + more.length);
         System.arraycopy(more, 0, all, arguments.length, more.length);

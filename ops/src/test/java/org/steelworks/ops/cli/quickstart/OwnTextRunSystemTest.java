@@ -128,7 +128,8 @@ class OwnTextRunSystemTest {
         }
         Path in = Files.write(folder.resolve("ledger.txt"), lines);
         Path runDir = folder.resolve("timed");
-        OwnTextSpec spec = new OwnTextSpec(List.of(in), TextFiles.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
+        OwnTextSpec spec =
+                new OwnTextSpec(List.of(in), TextFiles.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
         assertThatThrownBy(() -> new OwnTextRun(spec, new EndsAfterThePlan()).run())
                 .isInstanceOf(CancellationException.class);
         OwnTextRecipe.revise(runDir, 150, 150);
@@ -144,7 +145,8 @@ class OwnTextRunSystemTest {
         assertThat(train.exitCode()).as(train.err()).isZero();
         assertThat(CliRun.of("checkpoint", "hash", again).out())
                 .contains("sha256")
-                .isEqualTo(CliRun.of("checkpoint", "hash", runDir.resolve("run")).out());
+                .isEqualTo(
+                        CliRun.of("checkpoint", "hash", runDir.resolve("run")).out());
     }
 
     private static final class EndsAfterThePlan implements QuickstartConsole {

@@ -45,7 +45,9 @@ class ReleasedQuickstartSystemTest {
                 .isInstanceOf(Ended.class);
 
         List<String> now = Files.readAllLines(ledger);
-        assertThat(now).hasSizeGreaterThanOrEqualTo(earlier.size() + EXTRA_STEPS).startsWith(earlier.toArray(String[]::new));
+        assertThat(now)
+                .hasSizeGreaterThanOrEqualTo(earlier.size() + EXTRA_STEPS)
+                .startsWith(earlier.toArray(String[]::new));
     }
 
     private static void unpack(Path folder) throws IOException {

@@ -132,13 +132,13 @@ class EvalJobActorTest {
         kit.spawn(EvalHost.create(1, temp.resolve("node-2")), DispatcherSelector.blocking());
 
         ActorRef<RunCommand> first = launch("model", false, 1);
-        assertThat(await(RunUpdate.Cleaned.class).unitsTotal()).isEqualTo(QUESTIONS);
+        assertThat(await(RunUpdate.UnitProgress.class).unitsTotal()).isEqualTo(QUESTIONS);
         processes().forEach(ProcessHandle::destroyForcibly);
-        RunUpdate.Cleaned more = await(RunUpdate.Cleaned.class);
+        RunUpdate.UnitProgress more = await(RunUpdate.UnitProgress.class);
         kit.stop(first, WAIT);
         ActorRef<RunCommand> second = launch("model", true, 2);
 
-        assertThat(await(RunUpdate.Cleaned.class).unitsDone()).isGreaterThanOrEqualTo(more.unitsDone());
+        assertThat(await(RunUpdate.UnitProgress.class).unitsDone()).isGreaterThanOrEqualTo(more.unitsDone());
         assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(QUESTIONS);
         assertThat(samples(temp.resolve("job/results"))).hasSize(1).isEqualTo(samples(temp.resolve("alone")));
         assertThat(EvalScores.read(temp.resolve("job")).get("cmmlu_arts")).containsOnlyKeys("acc");
@@ -169,11 +169,11 @@ class EvalJobActorTest {
 
         String all = ", limit: 12, checkpoints: all";
         ActorRef<RunCommand> first = launch("run", all, false, 1);
-        await(RunUpdate.Cleaned.class);
+        await(RunUpdate.UnitProgress.class);
         new DirectoryStore(run.resolve("checkpoints")).delete("step-00000001");
         kit.stop(first, WAIT);
         launch("run", all, true, 2);
-        while (await(RunUpdate.Cleaned.class).sentence().isEmpty()) {}
+        while (await(RunUpdate.UnitProgress.class).sentence().isEmpty()) {}
         assertThat(run.resolve("scoring-eval-1")).doesNotExist();
         assertThat(samples(temp.resolve("job/results"))).isEqualTo(samples(temp.resolve("alone")));
         TinyModel.writeCheckpoints(run, 2);

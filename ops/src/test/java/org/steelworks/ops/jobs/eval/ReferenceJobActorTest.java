@@ -78,6 +78,7 @@ class ReferenceJobActorTest {
         assertThat(Disk.list(inProcessRun.resolve("examples/train-1"), file -> file.toString()
                         .endsWith(".bin")))
                 .isNotEmpty()
-                .allSatisfy(shard -> assertThat(shard).hasSameBinaryContentAs(run.resolve(inProcessRun.relativize(shard))));
+                .allSatisfy(
+                        shard -> assertThat(shard).hasSameBinaryContentAs(run.resolve(inProcessRun.relativize(shard))));
     }
 }

@@ -29,9 +29,9 @@ class SampleTrackerTest {
 
     @Test
     void aStoredJobWithoutBatchSizesResumes() throws IOException {
-        EvalAbout stored = EvalAbout.read("{\"identity\":\"a\",\"device\":{},\"samples\":{\"sums\":9}}");
+        EvalMetadata stored = EvalMetadata.read("{\"identity\":\"a\",\"device\":{},\"samples\":{\"sums\":9}}");
 
-        assertThat(stored.difference(new EvalAbout("a", Map.of(), Map.of("sums", 9L), Map.of("sums", 16))))
+        assertThat(stored.difference(new EvalMetadata("a", Map.of(), Map.of("sums", 9L), Map.of("sums", 16))))
                 .isEmpty();
         assertThat(new SampleTracker(stored.samples(), stored.batches(), 1, (task, sample) -> sample < 2).assign("a"))
                 .contains(new SampleTracker.Slice("sums", 2, 4));

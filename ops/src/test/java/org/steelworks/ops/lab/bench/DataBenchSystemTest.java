@@ -44,8 +44,8 @@ class DataBenchSystemTest {
         Path tokenizer = tokenizer();
         ObjectNode tokens = DataComparison.tokenize(tools(), corpus, tokenizer, 1, progress::add)
                 .run(folder);
-        ObjectNode packed =
-                DataComparison.pack(tools(), corpus, tokenizer, 1, progress::add).run(folder);
+        ObjectNode packed = DataComparison.pack(tools(), corpus, tokenizer, 1, progress::add)
+                .run(folder);
 
         for (ObjectNode report : List.of(cleaned, tokens, packed)) {
             assertThat(report.path("documents").asLong()).isEqualTo(corpus.documents());
@@ -56,7 +56,10 @@ class DataBenchSystemTest {
         }
         for (String variant : List.of("steel_two_threads", "steel_two_processes")) {
             assertThat(cleaned.path(variant).path("speed_up").asDouble()).isPositive();
-            assertThat(cleaned.path(variant).path("output").path("same_as_steel").asBoolean())
+            assertThat(cleaned.path(variant)
+                            .path("output")
+                            .path("same_as_steel")
+                            .asBoolean())
                     .isTrue();
         }
         assertThat(cleaned.path("steel").path("output").path("documents").asLong())

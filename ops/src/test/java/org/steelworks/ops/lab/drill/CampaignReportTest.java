@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class CampaignReportTest {
-    private static final List<Observed> FAULTS = List.of(
-            new Observed(new Fault(1, FaultKind.KILL_WORKER, 2, 0, 0), 1.2, 10, 0.8, ""),
-            new Observed(new Fault(9, FaultKind.KILL_WORKER, 3, 0, 0), 9.1, 90, 4.5, ""),
-            new Observed(new Fault(12, FaultKind.SCALE, 0, 0, 4), 12, 99, Double.NaN, "skipped: away"));
+    private static final List<FaultOutcome> FAULTS = List.of(
+            new FaultOutcome(new Fault(1, FaultKind.KILL_WORKER, 2, 0, 0), 1.2, 10, 0.8, ""),
+            new FaultOutcome(new Fault(9, FaultKind.KILL_WORKER, 3, 0, 0), 9.1, 90, 4.5, ""),
+            new FaultOutcome(new Fault(12, FaultKind.SCALE, 0, 0, 4), 12, 99, Double.NaN, "skipped: away"));
 
     @TempDir
     private Path folder;
@@ -26,7 +26,7 @@ class CampaignReportTest {
                 400,
                 FAULTS,
                 new TimeBudget(52.5, 2.5, 5),
-                Map.of(ProcessorUse.COMPILERS, 31.0),
+                Map.of(CpuCategory.COMPILERS, 31.0),
                 hash,
                 "ab",
                 sameLedger);

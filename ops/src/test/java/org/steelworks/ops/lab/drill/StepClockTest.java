@@ -63,6 +63,6 @@ class StepClockTest {
         step(3, 1, 1);
         clock.poll(5);
 
-        assertThat(clock.steps()).extracting(StepClock.Seen::step).containsExactly(1L, 2L, 3L);
+        assertThat(clock.steps()).extracting(StepClock.ObservedStep::step).containsExactly(1L, 2L, 3L);
     }
 }

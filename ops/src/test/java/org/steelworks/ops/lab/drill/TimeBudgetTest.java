@@ -5,22 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.steelworks.ops.lab.drill.StepClock.Seen;
+import org.steelworks.ops.lab.drill.StepClock.ObservedStep;
 
 /** Times are whole or half seconds, so sums are exact. */
 class TimeBudgetTest {
-    private final List<Seen> steps = new ArrayList<>();
+    private final List<ObservedStep> steps = new ArrayList<>();
     private double now;
 
     private void steps(int count, long generation, int workers, double seconds) {
         for (int i = 0; i < count; i++) {
             now += seconds;
-            steps.add(new Seen(steps.size() + 1L, generation, workers, seconds, now));
+            steps.add(new ObservedStep(steps.size() + 1L, generation, workers, seconds, now));
         }
     }
 
-    private static Observed fault(double atSeconds, String note) {
-        return new Observed(new Fault(atSeconds, FaultKind.KILL_WORKER, 1, 0, 0), atSeconds, 1, 1, note);
+    private static FaultOutcome fault(double atSeconds, String note) {
+        return new FaultOutcome(new Fault(atSeconds, FaultKind.KILL_WORKER, 1, 0, 0), atSeconds, 1, 1, note);
     }
 
     @Test

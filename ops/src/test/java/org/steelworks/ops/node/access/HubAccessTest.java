@@ -44,7 +44,9 @@ class HubAccessTest {
         Files.writeString(home.resolve("token"), "marker-of-file");
         hub = server.settings(home, "HF_TOKEN", "marker-of-environment");
         snapshot = new Hub(hub, HubProgress.NONE).fetch(new HubName(NAME, ""), HubPart.MODEL);
-        assertThat(server.seen).extracting(LocalHub.Seen::authorization).contains("Bearer marker-of-environment");
+        assertThat(server.seen)
+                .extracting(LocalHub.RecordedRequest::authorization)
+                .contains("Bearer marker-of-environment");
         server.seen.clear();
     }
 
@@ -58,7 +60,7 @@ class HubAccessTest {
         require(NAME, "");
         assertThat(server.seen)
                 .isNotEmpty()
-                .extracting(LocalHub.Seen::authorization)
+                .extracting(LocalHub.RecordedRequest::authorization)
                 .containsOnlyNulls();
     }
 

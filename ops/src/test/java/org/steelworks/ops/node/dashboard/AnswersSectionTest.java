@@ -19,7 +19,7 @@ class AnswersSectionTest {
 
     private static String page(Language language, String verdict, Completions answers) {
         Html html = new Html();
-        AnswersSection.Wish options = AnswersSection.Wish.of(Map.of("verdict", verdict, "answers_of", "x"));
+        AnswersSection.Options options = AnswersSection.Options.of(Map.of("verdict", verdict, "answers_of", "x"));
         new AnswersSection(html, new Words(language)).of(new JobId("train-0001"), options, answers);
         return html.toString();
     }

@@ -161,15 +161,24 @@ class DashboardBrowserTest {
                     0)));
         }
         String job = run.job().value();
-        publishEvent(now - 90_000, job, "generation", 1L, null, 0L, "3 workers are ready: leaves 0..7 shared 3/3/2", null);
+        publishEvent(
+                now - 90_000, job, "generation", 1L, null, 0L, "3 workers are ready: leaves 0..7 shared 3/3/2", null);
         publishEvent(now - 40_000, job, "lost", 1L, "node-1/w1", 62L, "process 4243 was killed (signal 9)", null);
-        publishEvent(now - 39_400, job, "generation", 2L, null, 62L, "node-1/w1 is gone: its leaves go to w0 and w2", null);
+        publishEvent(
+                now - 39_400, job, "generation", 2L, null, 62L, "node-1/w1 is gone: its leaves go to w0 and w2", null);
         publishEvent(now - 39_000, job, "recovered", 2L, null, 63L, "", 0.84);
         publishEvent(now - 20_000, job, "checkpoint", 2L, null, 100L, "step-00000100 is complete", null);
     }
 
     private void publishEvent(
-            long timeMs, String job, String type, Long generation, String worker, Long step, String reason, Double recovery) {
+            long timeMs,
+            String job,
+            String type,
+            Long generation,
+            String worker,
+            Long step,
+            String reason,
+            Double recovery) {
         server.board.tell(new StatusBoard.RunHappened(
                 new RunEvent(timeMs, job, type, generation, worker, step, Reason.plain(reason), recovery)));
     }

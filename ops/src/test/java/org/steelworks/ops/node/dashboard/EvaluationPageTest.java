@@ -92,7 +92,7 @@ class EvaluationPageTest {
                 Map.of(),
                 List.of(),
                 List.of());
-        ComparisonWish options = ComparisonWish.of(Map.of("with", "eval-0002", "page", "-3", "show", "nothing"));
+        ComparisonOptions options = ComparisonOptions.of(Map.of("with", "eval-0002", "page", "-3", "show", "nothing"));
 
         String page = ComparisonPage.render(Language.EN, job("eval-0001"), snapshot, options, new Comparisons());
 

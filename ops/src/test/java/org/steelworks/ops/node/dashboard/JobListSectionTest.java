@@ -36,7 +36,7 @@ class JobListSectionTest {
     }
 
     private static List<String> ids(List<JobView> all, Map<String, String> query) {
-        return JobListSection.of(all, JobListSection.Wish.of(new PageRequest(query))).rows().stream()
+        return JobListSection.of(all, JobListSection.Options.of(new PageRequest(query))).rows().stream()
                 .map(job -> job.id().value())
                 .toList();
     }
@@ -57,7 +57,7 @@ class JobListSectionTest {
         assertThat(ids(all, Map.of("page", "-1"))).isEqualTo(ids(all, Map.of()));
         assertThat(ids(all, Map.of("state", "failed"))).containsExactly("failed");
         assertThat(ids(all, Map.of("q", " WAITS-5", "state", "queued"))).hasSize(11);
-        assertThat(JobListSection.of(all, JobListSection.Wish.of(new PageRequest(Map.of("q", "nothing"))))
+        assertThat(JobListSection.of(all, JobListSection.Options.of(new PageRequest(Map.of("q", "nothing"))))
                         .pages())
                 .isEqualTo(1);
     }

@@ -17,7 +17,9 @@ class LanguageTest {
     void shouldHaveTheSameKeysInBothLanguages() {
         assertThat(Language.ZH.keys()).isEqualTo(Language.EN.keys());
         for (String key : Language.EN.keys()) {
-            assertThat(placeholders(Language.ZH.translate(key))).as(key).isEqualTo(placeholders(Language.EN.translate(key)));
+            assertThat(placeholders(Language.ZH.translate(key)))
+                    .as(key)
+                    .isEqualTo(placeholders(Language.EN.translate(key)));
         }
     }
 

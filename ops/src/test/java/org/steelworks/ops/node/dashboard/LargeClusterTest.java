@@ -134,7 +134,9 @@ class LargeClusterTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/", "/ui/cluster", "/ui/runs/" + LargeCluster.LARGEST_JOB, "/ui/runs/" + LargeCluster.STUCK_JOB})
+    @ValueSource(
+            strings = {"/", "/ui/cluster", "/ui/runs/" + LargeCluster.LARGEST_JOB, "/ui/runs/" + LargeCluster.STUCK_JOB
+            })
     void shouldPaintWithinASecondWithTheAlertOnTopAndPaginatedTables(String path) {
         List<Double> painted = new ArrayList<>();
         do {

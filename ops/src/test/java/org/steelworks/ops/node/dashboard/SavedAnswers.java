@@ -45,7 +45,9 @@ public final class SavedAnswers {
                     .put("D", "<b>salt</b>")
                     .put("Answer", "A");
             line.put("target", "A").putArray("resps").addArray().add("I think so. ".repeat(correct ? 2 : 60));
-            line.put("prediction", correct ? "A" : "D").put("rule", "only letter").put("acc", correct ? 1.0 : 0.0);
+            line.put("prediction", correct ? "A" : "D")
+                    .put("rule", "only letter")
+                    .put("acc", correct ? 1.0 : 0.0);
             lines.append(line).append('\n');
         }
         Files.writeString(folder.resolve("samples_" + task + "_" + TIME + ".jsonl"), lines);

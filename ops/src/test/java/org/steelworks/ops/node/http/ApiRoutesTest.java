@@ -345,8 +345,8 @@ class ApiRoutesTest {
                 "bbbbbbbb",
                 0)));
 
-        JsonNode status =
-                server.pollUntil("/api/v1/status", answer -> answer.path("nodes").size() == 2);
+        JsonNode status = server.pollUntil(
+                "/api/v1/status", answer -> answer.path("nodes").size() == 2);
 
         JsonNode other = status.at("/nodes/0");
         assertThat(other.path("name").asText()).isEqualTo("gpu-2");
@@ -512,7 +512,8 @@ class ApiRoutesTest {
                     .as(status + " of " + route)
                     .isTrue();
             Endpoint endpoint = server.router.endpoints().stream()
-                    .filter(candidate -> candidate.template().equals(path) && candidate.method().equals(method))
+                    .filter(candidate -> candidate.template().equals(path)
+                            && candidate.method().equals(method))
                     .findFirst()
                     .orElseThrow();
             assertThat(operation.path("x-role").asText(null))
@@ -563,18 +564,20 @@ class ApiRoutesTest {
                 .header("Authorization", "Bearer " + server.admin)
                 .header("Idempotency-Key", "k1")
                 .POST(HttpRequest.BodyPublishers.ofString(submitBody()));
-        server.recipeCheckResult = new RecipeCheck.Found(List.of("recipe:3: data.train[0].path: there is no /数据"), List.of());
+        server.recipeCheckResult =
+                new RecipeCheck.Result(List.of("recipe:3: data.train[0].path: there is no /数据"), List.of());
         HttpResponse<String> refused = server.send(submit);
         assertThat(refused.statusCode()).isEqualTo(422);
         assertThat(json(refused).path("detail").asText()).contains("there is no /数据");
         assertThat(json(server.get("/api/v1/jobs")).path("jobs")).isEmpty();
 
-        server.recipeCheckResult = new RecipeCheck.Found(List.of(), List.of("data.train[0].path: there is no /x on node-1"));
+        server.recipeCheckResult =
+                new RecipeCheck.Result(List.of(), List.of("data.train[0].path: there is no /x on node-1"));
         HttpResponse<String> accepted = server.send(submit);
         assertThat(accepted.statusCode()).isEqualTo(202);
         assertThat(json(accepted).at("/unchecked/0").asText()).contains("/x");
 
-        server.recipeCheckResult = new RecipeCheck.Found(List.of("there is no /x"), List.of());
+        server.recipeCheckResult = new RecipeCheck.Result(List.of("there is no /x"), List.of());
         HttpResponse<String> repeated = server.send(submit);
         assertThat(repeated.statusCode()).isEqualTo(200);
         assertThat(json(repeated).path("id").asText()).isEqualTo("pretrain-0001");

@@ -66,7 +66,9 @@ final class ConfinedServer implements AutoCloseable {
     }
 
     String token(String name, Role role) throws IOException {
-        return server.tokens.create(new JobOwner(name, 0, 0), role, null, "test").token();
+        return server.tokens
+                .create(new JobOwner(name, 0, 0), role, null, "test")
+                .token();
     }
 
     /** A valid fine-tuning recipe that trains on a path. */

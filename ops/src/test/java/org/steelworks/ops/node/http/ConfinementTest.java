@@ -107,7 +107,7 @@ class ConfinementTest {
 
     @Test
     void shouldOpenAJobsResultsToItsOwnTokenOnly() throws Exception {
-        Tokens.Made first = cluster.server.tokens.create(new JobOwner("bob", 0, 0), Role.SUBMITTER, null, "test");
+        Tokens.Issued first = cluster.server.tokens.create(new JobOwner("bob", 0, 0), Role.SUBMITTER, null, "test");
         Path results = Path.of(cluster.submit(first.token(), allowed).is(202).text("dir"));
         String next = cluster.sft(write(results.resolve("kept.jsonl"), MARKER));
 
@@ -218,7 +218,8 @@ class ConfinementTest {
         Files.createSymbolicLink(file.resolveSibling("models"), cluster.outside);
         cluster.submit(ada, prepareRecipe(write(file, operators.formatted("zh.arpa"))))
                 .forbidden("read-roots");
-        cluster.submit(ada, prepareRecipe(file.resolveSibling("written-later.yaml"))).is(422);
+        cluster.submit(ada, prepareRecipe(file.resolveSibling("written-later.yaml")))
+                .is(422);
     }
 
     @Test

@@ -80,8 +80,8 @@ class DataRoutesTest {
         RunCommand.AddData command = nextCommand();
         assertThat(command.paths()).containsExactly("/数据/more");
         command.replyTo().tell(ADDED);
-        JsonNode done =
-                server.pollUntil(location, change -> !change.path("state").asText().equals("working"));
+        JsonNode done = server.pollUntil(
+                location, change -> !change.path("state").asText().equals("working"));
         assertThat(done.at("/result/shards").asInt()).isEqualTo(3);
         assertThat(done.at("/result/blocks").asInt()).isEqualTo(40);
 

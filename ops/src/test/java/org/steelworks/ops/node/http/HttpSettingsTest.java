@@ -57,8 +57,9 @@ class HttpSettingsTest {
 
         assertThatThrownBy(() -> HttpSettings.external(config))
                 .hasMessageContaining("steel.http.tls.host is 10.0.0.1 and steel.http.tls.key-store is empty");
-        assertThatThrownBy(() -> HttpSettings.external(ConfigFactory.parseMap(Map.of("steel.http.tls.host", "127.0.0.1"))
-                        .withFallback(ConfigFactory.defaultReference())))
+        assertThatThrownBy(
+                        () -> HttpSettings.external(ConfigFactory.parseMap(Map.of("steel.http.tls.host", "127.0.0.1"))
+                                .withFallback(ConfigFactory.defaultReference())))
                 .hasMessageContaining("as steel.http.host");
         assertThat(HttpSettings.external(ConfigFactory.defaultReference())).isEmpty();
     }

@@ -86,7 +86,7 @@ public final class RunningServer implements AutoCloseable {
     public final BlockingQueue<RunCommand> commands = new LinkedBlockingQueue<>();
 
     /** The stubbed result of the recipe check. */
-    volatile RecipeCheck.Found recipeCheckResult = new RecipeCheck.Found(List.of(), List.of());
+    volatile RecipeCheck.Result recipeCheckResult = new RecipeCheck.Result(List.of(), List.of());
 
     public final BlockingQueue<RunRequest> runs = new LinkedBlockingQueue<>();
 
@@ -112,7 +112,8 @@ public final class RunningServer implements AutoCloseable {
     private RunningServer(Path folder, Clock boardClock, Config overrides, HubSettings hub) throws Exception {
         this.folder = folder;
         Files.writeString(folder.resolve("tiny.json"), "{}");
-        Config root = overrides.withFallback(ConfigFactory.parseMap(Map.of("steel.http.port", 0)))
+        Config root = overrides
+                .withFallback(ConfigFactory.parseMap(Map.of("steel.http.port", 0)))
                 .withFallback(ConfigFactory.load());
         JobSettings jobs = JobSettings.from(root, folder);
         JournalSchema.ensure(jobs.database());
@@ -213,7 +214,7 @@ public final class RunningServer implements AutoCloseable {
 
     /** Makes the recipe check report these missing files, so that later submissions are refused. */
     public void stubMissingFiles(List<String> missing) {
-        recipeCheckResult = new RecipeCheck.Found(missing, List.of());
+        recipeCheckResult = new RecipeCheck.Result(missing, List.of());
     }
 
     /** Polls a path until its JSON response satisfies the predicate, and returns that response. */

@@ -50,7 +50,7 @@ class TokensTest {
 
     @Test
     void shouldRejectExpiredAndRevokedTokens() throws Exception {
-        Tokens.Made bob = open(1000).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofSeconds(2), "admin");
+        Tokens.Issued bob = open(1000).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofSeconds(2), "admin");
 
         assertThat(open(63_000).byToken(bob.token()))
                 .as("a minute for clocks that differ")
@@ -69,7 +69,7 @@ class TokensTest {
     @Test
     @Faults(61)
     void shouldKnowATokenAgainOnceAClockThatJumpedIsPutRight() throws Exception {
-        Tokens.Made bob = open(0).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofMinutes(30), "admin");
+        Tokens.Issued bob = open(0).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofMinutes(30), "admin");
 
         Tokens ahead = open(Duration.ofHours(1).toMillis());
         assertThat(ahead.byToken(bob.token())).isEmpty();
@@ -131,7 +131,7 @@ class TokensTest {
             assertThat(secondNode.byToken("steel_one")).isPresent();
             assertThat(secondNode.byCookie(firstNode.cookieFor("steel_one"))).isPresent();
 
-            Tokens.Made issued = firstNode.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
+            Tokens.Issued issued = firstNode.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
             eve = issued.token();
             secondNode.sync("node");
             assertThat(secondNode.byToken(eve)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
@@ -142,12 +142,15 @@ class TokensTest {
                     .as("what one still has in its file does not bring it back")
                     .isEmpty();
 
-            eve = secondNode.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
+            eve = secondNode
+                    .create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
                     .token();
             firstNode.sync("node");
             open.createStatement().execute("ALTER TABLE steel_tokens RENAME TO gone");
             firstNode.sync("node");
-            assertThat(firstNode.byToken(eve)).as("known while the database is away").isPresent();
+            assertThat(firstNode.byToken(eve))
+                    .as("known while the database is away")
+                    .isPresent();
             assertThatThrownBy(() -> firstNode.create(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
                     .hasMessageContaining("the job and token database does not answer");
             assertThat(firstNode.valid()).extracting(TokenEntry::name).doesNotContain("bob");
@@ -180,7 +183,7 @@ class TokensTest {
                 tokens.sync("node");
             }
 
-            Tokens.Made ada = firstNode.create(new JobOwner("ada", 2, 3), Role.SUBMITTER, null, "admin");
+            Tokens.Issued ada = firstNode.create(new JobOwner("ada", 2, 3), Role.SUBMITTER, null, "admin");
             secondNode.sync("node");
 
             assertThat(secondNode.byToken("steel_old"))

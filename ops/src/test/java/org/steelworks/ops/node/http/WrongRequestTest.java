@@ -20,8 +20,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 
 /** Fuzzes the server, which must respond promptly to any input, and never with status 500. */
 @ExtendWith(SeedExtension.class)
@@ -51,13 +51,13 @@ class WrongRequestTest implements Fuzzed {
     }
 
     @Override
-    public List<WrongInputs> readers(Path folder) throws Exception {
+    public List<MalformedInputs> readers(Path folder) throws Exception {
         return List.of(inputs(new RunningServer(folder)));
     }
 
-    private static WrongInputs inputs(RunningServer server) {
+    private static MalformedInputs inputs(RunningServer server) {
         URI address = URI.create(server.url());
-        return new WrongInputs(samples(server), null, MAX_MEMORY, input -> assertThat(status(address, input))
+        return new MalformedInputs(samples(server), null, MAX_MEMORY, input -> assertThat(status(address, input))
                 .isNotEqualTo("500"));
     }
 

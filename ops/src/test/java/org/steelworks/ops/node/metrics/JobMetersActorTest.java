@@ -107,11 +107,11 @@ class JobMetersActorTest {
         Files.createDirectories(units.getParent());
         Files.writeString(units, "{\"plan\":\"0123456789abcdef0123456789abcdef\"}\n");
         unit(units, 0);
-        actor.tell(new JobMeters.Cleaned("prepare-0001"));
+        actor.tell(new JobMeters.PreprocessingProgressed("prepare-0001"));
         awaitMetric("steel_data_documents_total{op=\"text_length_filter\",result=\"dropped\"} 3.0");
         unit(units, 1);
         Files.writeString(units, "{\"unit\":2,\"tal", StandardOpenOption.APPEND);
-        actor.tell(new JobMeters.Cleaned("prepare-0001"));
+        actor.tell(new JobMeters.PreprocessingProgressed("prepare-0001"));
 
         awaitMetric("steel_data_documents_total{op=\"text_length_filter\",result=\"dropped\"} 6.0");
         awaitMetric("steel_data_documents_total{op=\"text_length_filter\",result=\"kept\"} 10.0");

@@ -116,7 +116,8 @@ class KitTest {
         assertThat(labelsByMetric.keySet()).containsAll(referenced);
         Matcher label = PLACEHOLDER.matcher(legend);
         while (label.find()) {
-            assertThat(referenced).allSatisfy(metric -> assertThat(labelsByMetric.get(metric)).contains(label.group(1)));
+            assertThat(referenced)
+                    .allSatisfy(metric -> assertThat(labelsByMetric.get(metric)).contains(label.group(1)));
         }
     }
 

@@ -110,7 +110,7 @@ class MetricsReferenceTest {
                     .atMost(Duration.ofSeconds(30))
                     .until(() -> cluster.state().getMembers().iterator().hasNext());
             cluster.failureDetector().heartbeat(cluster.selfAddress());
-            meters.peers(new PeerDoubt(kit.system()));
+            meters.peers(new PeerSuspicion(kit.system()));
             return meters.scrape((ClusterSnapshot) sample(ClusterSnapshot.class));
         } finally {
             kit.shutdownTestKit();
@@ -121,7 +121,9 @@ class MetricsReferenceTest {
     private static Object sample(Type type) throws ReflectiveOperationException {
         if (type instanceof ParameterizedType generic) {
             Type[] typeArguments = generic.getActualTypeArguments();
-            return generic.getRawType() == Map.class ? Map.of(sample(typeArguments[0]), sample(typeArguments[1])) : List.of(sample(typeArguments[0]));
+            return generic.getRawType() == Map.class
+                    ? Map.of(sample(typeArguments[0]), sample(typeArguments[1]))
+                    : List.of(sample(typeArguments[0]));
         }
         Class<?> kind = (Class<?>) type;
         if (kind == Reason.class) {

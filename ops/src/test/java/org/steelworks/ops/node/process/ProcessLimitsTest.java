@@ -76,7 +76,8 @@ class ProcessLimitsTest {
         }
         commandPrefix.addAll(List.of("prlimit", "--nproc=200"));
 
-        assertThat(failureOutput(commandPrefix, SteelMain.class)).contains("only 200 threads here", "ulimit -u 8192", "TasksMax");
+        assertThat(failureOutput(commandPrefix, SteelMain.class))
+                .contains("only 200 threads here", "ulimit -u 8192", "TasksMax");
     }
 
     /** Runs a process that must fail, and returns its output. */

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.ops.node.process.RestartSchedule.Decision;
-import org.steelworks.ops.node.process.RestartSchedule.End;
+import org.steelworks.ops.node.process.RestartSchedule.Exit;
 import org.steelworks.ops.node.process.RestartSchedule.History;
 
 class RestartScheduleTest {
@@ -15,7 +15,7 @@ class RestartScheduleTest {
         long[] expected = {100, 200, 400, 800, 1600, 3200, 6400, 10_000, 10_000};
         History history = History.NONE;
         for (long pause : expected) {
-            Decision decision = schedule.decide(history, new End("killed", true, 1000));
+            Decision decision = schedule.decide(history, new Exit("killed", true, 1000));
             assertThat(decision.restart()).isTrue();
             assertThat(decision.pauseMs()).isEqualTo(pause);
             history = decision.history();
@@ -26,7 +26,7 @@ class RestartScheduleTest {
     void shouldNeverOverflowThePause() {
         History history = new History(1_000_000, 0, "");
 
-        assertThat(schedule.decide(history, new End("killed", true, 0)).pauseMs())
+        assertThat(schedule.decide(history, new Exit("killed", true, 0)).pauseMs())
                 .isEqualTo(10_000);
     }
 
@@ -34,11 +34,12 @@ class RestartScheduleTest {
     void shouldResetTheBackoffAfterAStableUptime() {
         History history = new History(7, 0, "killed");
 
-        assertThat(schedule.decide(history, new End("killed", true, 29_999)).pauseMs())
+        assertThat(schedule.decide(history, new Exit("killed", true, 29_999)).pauseMs())
                 .isEqualTo(10_000);
-        Decision afterStableUptime = schedule.decide(history, new End("killed", true, 30_000));
+        Decision afterStableUptime = schedule.decide(history, new Exit("killed", true, 30_000));
         assertThat(afterStableUptime.pauseMs()).isEqualTo(100);
-        assertThat(schedule.decide(afterStableUptime.history(), new End("killed", true, 0)).pauseMs())
+        assertThat(schedule.decide(afterStableUptime.history(), new Exit("killed", true, 0))
+                        .pauseMs())
                 .isEqualTo(200);
     }
 
@@ -46,12 +47,12 @@ class RestartScheduleTest {
     void shouldGiveUpAfterFiveIdenticalStartupFailures() {
         History history = History.NONE;
         for (int i = 0; i < 4; i++) {
-            Decision decision = schedule.decide(history, new End("code 3", false, 10));
+            Decision decision = schedule.decide(history, new Exit("code 3", false, 10));
             assertThat(decision.restart()).isTrue();
             history = decision.history();
         }
 
-        Decision last = schedule.decide(history, new End("code 3", false, 10));
+        Decision last = schedule.decide(history, new Exit("code 3", false, 10));
 
         assertThat(last.restart()).isFalse();
         assertThat(last.history().same()).isEqualTo(5);
@@ -61,15 +62,15 @@ class RestartScheduleTest {
     void shouldNotGiveUpIfFailuresDifferOrAProcessCameUp() {
         History history = new History(4, 4, "code 3");
 
-        assertThat(schedule.decide(history, new End("code 4", false, 10)).restart())
+        assertThat(schedule.decide(history, new Exit("code 4", false, 10)).restart())
                 .isTrue();
-        assertThat(schedule.decide(history, new End("code 4", false, 10))
+        assertThat(schedule.decide(history, new Exit("code 4", false, 10))
                         .history()
                         .same())
                 .isEqualTo(1);
-        assertThat(schedule.decide(history, new End("code 3", true, 10)).restart())
+        assertThat(schedule.decide(history, new Exit("code 3", true, 10)).restart())
                 .isTrue();
-        assertThat(schedule.decide(history, new End("code 3", true, 10))
+        assertThat(schedule.decide(history, new Exit("code 3", true, 10))
                         .history()
                         .same())
                 .isZero();

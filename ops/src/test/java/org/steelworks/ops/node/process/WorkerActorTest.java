@@ -499,12 +499,12 @@ class WorkerActorTest {
                 setup("run-2"), kit.<SlotProtocol.FromSlot>createTestProbe().getRef());
         claim.take(firstClaim);
 
-        assertThat(claim.decide(other, 0)).isEqualTo(SlotClaim.Answer.BUSY);
+        assertThat(claim.decide(other, 0)).isEqualTo(SlotClaim.Decision.BUSY);
         claim.coordinatorGone(coordinator.getRef(), 1_000);
-        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS)).isEqualTo(SlotClaim.Answer.BUSY);
-        assertThat(claim.decide(firstClaim, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Answer.TAKE);
-        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Answer.TAKE_OVER);
+        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS)).isEqualTo(SlotClaim.Decision.BUSY);
+        assertThat(claim.decide(firstClaim, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Decision.TAKE);
+        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Decision.TAKE_OVER);
         claim.take(firstClaim);
-        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Answer.BUSY);
+        assertThat(claim.decide(other, SlotClaim.ORPHAN_NS + 1_000)).isEqualTo(SlotClaim.Decision.BUSY);
     }
 }

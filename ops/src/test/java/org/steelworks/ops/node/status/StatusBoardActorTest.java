@@ -133,8 +133,8 @@ class StatusBoardActorTest {
 
     private static List<String> lost(ClusterStateSource state) throws Exception {
         return state.snapshot().toCompletableFuture().get(20, TimeUnit.SECONDS).alerts().stream()
-                .filter(alert -> alert.kind() == Attention.Kind.NODE_LOST)
-                .map(Attention::subject)
+                .filter(alert -> alert.kind() == Alert.Kind.NODE_LOST)
+                .map(Alert::subject)
                 .toList();
     }
 
@@ -264,7 +264,7 @@ class StatusBoardActorTest {
 
         now.addAndGet(15_000);
 
-        assertThat(snapshot().alerts()).extracting(Attention::kind).containsExactly(Attention.Kind.NO_SCHEDULER);
+        assertThat(snapshot().alerts()).extracting(Alert::kind).containsExactly(Alert.Kind.NO_SCHEDULER);
         assertThat(next(queue).subject()).isEqualTo(Subject.ATTENTION);
         TestProbe<Receptionist.Listing> listings = kit.createTestProbe(Receptionist.Listing.class);
         listings.awaitAssert(DEADLINE, () -> {
@@ -275,9 +275,9 @@ class StatusBoardActorTest {
             return found;
         });
         assertThat(next(queue).value())
-                .asInstanceOf(InstanceOfAssertFactories.list(Attention.class))
-                .extracting(Attention::kind)
-                .containsExactly(Attention.Kind.SCHEDULER_REFUSES);
+                .asInstanceOf(InstanceOfAssertFactories.list(Alert.class))
+                .extracting(Alert::kind)
+                .containsExactly(Alert.Kind.SCHEDULER_REFUSES);
     }
 
     @Test

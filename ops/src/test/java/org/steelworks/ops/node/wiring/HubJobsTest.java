@@ -253,7 +253,9 @@ class HubJobsTest {
         download(FIRST, KIT.createTestProbe(), run, true).tell(new RunCommand.Scale(2));
         run.expectMessage(TIMEOUT, new RunCommand.Scale(2));
         assertThat(server.downloads()).isNotEmpty();
-        assertThat(server.seen).extracting(LocalHub.Seen::authorization).containsOnlyNulls();
+        assertThat(server.seen)
+                .extracting(LocalHub.RecordedRequest::authorization)
+                .containsOnlyNulls();
 
         download(SECOND, KIT.createTestProbe(), run, false);
         await().atMost(TIMEOUT)

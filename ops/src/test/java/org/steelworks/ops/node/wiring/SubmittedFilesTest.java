@@ -139,7 +139,9 @@ class SubmittedFilesTest {
 
     private static JobView awaitJob(JobId id, Predicate<JobView> condition) {
         return await().atMost(Duration.ofSeconds(60))
-                .until(() -> ((JobAnswer.Found) node.ask(replyTo -> new JobScheduler.Get(id, replyTo))).job(), condition);
+                .until(
+                        () -> ((JobAnswer.Found) node.ask(replyTo -> new JobScheduler.Get(id, replyTo))).job(),
+                        condition);
     }
 
     private static String sft(Path init, Path data) {

@@ -53,11 +53,11 @@ class ChildTasksTest {
         public Object run(TaskProgress progress) throws IOException {
             new FileOutputStream(FileDescriptor.out).write("output of native code".getBytes(StandardCharsets.UTF_8));
             progress.activity("reading rows.xlsx");
-            return value instanceof Act action ? action.perform() : value;
+            return value instanceof Action action ? action.perform() : value;
         }
     }
 
-    private enum Act {
+    private enum Action {
         PID,
         MISSING_FILE,
         BAD_RECIPE,
@@ -90,10 +90,10 @@ class ChildTasksTest {
     void shouldRunTasksInAProcessThatWasStartedBeforehand() throws IOException {
         ChildTasks ready = ChildTasks.of(Map.of(ChildTask.Kind.REQUEST, new TaskSettings("ready", 512, 1)));
         ready.keepReady(ChildTask.Kind.REQUEST);
-        assertThat(childPids()).contains((Long) ready.run(new Echo(Act.PID)));
+        assertThat(childPids()).contains((Long) ready.run(new Echo(Action.PID)));
 
-        assertThatThrownBy(() -> ready.run(new Echo(Act.CRASH))).isInstanceOf(TaskAborted.class);
-        assertThat(childPids()).contains((Long) ready.run(new Echo(Act.PID)));
+        assertThatThrownBy(() -> ready.run(new Echo(Action.CRASH))).isInstanceOf(TaskAborted.class);
+        assertThat(childPids()).contains((Long) ready.run(new Echo(Action.PID)));
     }
 
     private static List<Long> childPids() {
@@ -118,7 +118,7 @@ class ChildTasksTest {
         }
     }
 
-    private static final class Follower implements TaskListener {
+    private static final class RecordingListener implements TaskListener {
         final CompletableFuture<Integer> queued = new CompletableFuture<>();
         final CompletableFuture<Reason> progress = new CompletableFuture<>();
         volatile boolean cancelled;
@@ -141,7 +141,7 @@ class ChildTasksTest {
 
     @Test
     void shouldCopyValuesAndExceptionsAndReuseTheProcess() throws IOException {
-        Object pid = tasks.run(new Echo(Act.PID));
+        Object pid = tasks.run(new Echo(Action.PID));
         Object value = List.of(
                 Path.of("/数据"),
                 Optional.of(Duration.ofSeconds(1)),
@@ -150,13 +150,13 @@ class ChildTasksTest {
                 new ObjectMapper().readTree("{\"a\":[1,null]}"));
 
         assertThat(tasks.run(new Echo(value))).isEqualTo(value);
-        assertThatThrownBy(() -> tasks.run(new Echo(Act.MISSING_FILE)))
+        assertThatThrownBy(() -> tasks.run(new Echo(Action.MISSING_FILE)))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessage("rows.xlsx");
-        assertThatThrownBy(() -> tasks.run(new Echo(Act.BAD_RECIPE)))
+        assertThatThrownBy(() -> tasks.run(new Echo(Action.BAD_RECIPE)))
                 .isInstanceOfSatisfying(
                         RecipeException.class, e -> assertThat(e.problems()).isNotEmpty());
-        assertThat(tasks.run(new Echo(Act.PID)))
+        assertThat(tasks.run(new Echo(Action.PID)))
                 .isEqualTo(pid)
                 .isNotEqualTo(ProcessHandle.current().pid());
     }
@@ -170,7 +170,7 @@ class ChildTasksTest {
         "CRASH, last words"
     })
     void shouldFailOnlyTheTaskThatExceedsALimit(String action, String message) throws IOException {
-        assertThatThrownBy(() -> tasks.run(new Echo(Act.valueOf(action))))
+        assertThatThrownBy(() -> tasks.run(new Echo(Action.valueOf(action))))
                 .isInstanceOf(TaskAborted.class)
                 .hasMessageStartingWith("reading rows.xlsx ")
                 .hasMessageContaining(message);
@@ -179,8 +179,8 @@ class ChildTasksTest {
 
     @Test
     void shouldQueueJobsButNotRequestsBehindALongJob() throws Exception {
-        Follower first = new Follower();
-        Follower second = new Follower();
+        RecordingListener first = new RecordingListener();
+        RecordingListener second = new RecordingListener();
         CompletableFuture<Void> running = tasks.start(new Endless(), first);
         assertThat(first.progress.get(1, TimeUnit.MINUTES)).isEqualTo(ReasonCode.REPLAYING_PARENT.of(1, 2));
         CompletableFuture<Void> waiting = tasks.start(new Endless(), second);

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.ops.remote.hub.LocalHub.Seen;
+import org.steelworks.ops.remote.hub.LocalHub.RecordedRequest;
 import org.steelworks.ops.remote.hub.LocalHub.Style;
 
 @Timeout(60)
@@ -97,7 +97,10 @@ class HubTest {
     }
 
     private List<String> rangesOfWeights() {
-        return server.downloads().stream().filter(Seen::cdn).map(Seen::range).toList();
+        return server.downloads().stream()
+                .filter(RecordedRequest::cdn)
+                .map(RecordedRequest::range)
+                .toList();
     }
 
     @ParameterizedTest
@@ -138,7 +141,8 @@ class HubTest {
         assertThat(hub().fetch(name, HubPart.CONFIG).toFile().list()).containsExactly("config.json");
         assertThat(hub().fetch(name, HubPart.TOKENIZER).toFile().list())
                 .containsExactlyInAnyOrder("config.json", "vocab.json", "merges.txt", "tokenizer_config.json");
-        assertFetchFails(NAME, "HF_HUB_OFFLINE", "1").hasMessageContainingAll("no complete copy", "unset HF_HUB_OFFLINE");
+        assertFetchFails(NAME, "HF_HUB_OFFLINE", "1")
+                .hasMessageContainingAll("no complete copy", "unset HF_HUB_OFFLINE");
     }
 
     @Test
@@ -188,11 +192,11 @@ class HubTest {
     void sendsTheTokenOnlyToTheHub() throws IOException {
         Files.writeString(Files.createDirectories(folder.resolve("home")).resolve("token"), "stored\n");
         fetch(NAME);
-        assertThat(server.seen).anyMatch(Seen::cdn).allSatisfy(request -> assertThat(request.authorization())
+        assertThat(server.seen).anyMatch(RecordedRequest::cdn).allSatisfy(request -> assertThat(request.authorization())
                 .isEqualTo(request.cdn() ? null : "Bearer stored"));
         server.seen.clear();
         fetch(NAME, "HF_TOKEN", "given");
-        assertThat(server.seen).extracting(Seen::authorization).containsExactly("Bearer given");
+        assertThat(server.seen).extracting(RecordedRequest::authorization).containsExactly("Bearer given");
         assertFetchFails("acme/other", "HF_TOKEN", "se\ncret").hasMessageNotContaining("cret");
     }
 
@@ -282,7 +286,8 @@ class HubTest {
     void aPartialFileIsKeptButNeverUsed() throws IOException {
         server.fault = exchange -> server.asksForWeights(exchange)
                 && LocalHub.send(exchange, weights, exchange.getRequestHeaders().containsKey("Range") ? 0 : 1000);
-        assertFetchFails(NAME).hasMessageContainingAll("broke during the download of " + WEIGHTS, "run the command again");
+        assertFetchFails(NAME)
+                .hasMessageContainingAll("broke during the download of " + WEIGHTS, "run the command again");
         assertThat(partialFiles()).extracting(File::length).containsExactly(1000L);
         assertFetchFails(NAME);
         assertThat(partialFiles()).hasSize(1);
@@ -409,7 +414,7 @@ class HubTest {
     void sendsNoTokenAfterTheUserOptedOut() throws IOException {
         String[] variables = {"HF_TOKEN", "given", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"};
         fetch(NAME, variables);
-        assertThat(server.seen).extracting(Seen::authorization).containsOnlyNulls();
+        assertThat(server.seen).extracting(RecordedRequest::authorization).containsOnlyNulls();
         assertFetchFails("acme/private", variables).hasMessageContaining("unset HF_HUB_DISABLE_IMPLICIT_TOKEN");
     }
 

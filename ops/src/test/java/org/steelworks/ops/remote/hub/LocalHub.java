@@ -54,9 +54,9 @@ public final class LocalHub implements AutoCloseable {
     }
 
     /** A request that arrived; a missing header is null. */
-    public record Seen(boolean cdn, String method, String path, String range, String authorization) {}
+    public record RecordedRequest(boolean cdn, String method, String path, String range, String authorization) {}
 
-    public final List<Seen> seen = new CopyOnWriteArrayList<>();
+    public final List<RecordedRequest> seen = new CopyOnWriteArrayList<>();
     public volatile Style style = Style.LISTING;
     public volatile Fault fault = exchange -> false;
 
@@ -124,9 +124,10 @@ public final class LocalHub implements AutoCloseable {
     }
 
     /** The requests for the bytes of files, after redirects. */
-    public List<Seen> downloads() {
+    public List<RecordedRequest> downloads() {
         return seen.stream()
-                .filter(request -> request.method().equals("GET") && request.path().contains("/resolve/"))
+                .filter(request ->
+                        request.method().equals("GET") && request.path().contains("/resolve/"))
                 .filter(request -> request.cdn() || !request.path().endsWith(".safetensors"))
                 .toList();
     }
@@ -140,7 +141,7 @@ public final class LocalHub implements AutoCloseable {
     private void handle(HttpExchange exchange, boolean isCdn) throws IOException {
         String path = exchange.getRequestURI().getRawPath();
         var headers = exchange.getRequestHeaders();
-        seen.add(new Seen(
+        seen.add(new RecordedRequest(
                 isCdn,
                 exchange.getRequestMethod(),
                 path,

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.hub.HubException;
+import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
-import org.steelworks.core.testkit.WrongInputs;
 
 /**
  * Fuzzes the weight index, whose file names the server controls. Every index must be rejected or name only files in the
@@ -27,10 +27,10 @@ class WrongIndexTest {
         reader(folder).run(500, random);
     }
 
-    private static WrongInputs reader(Path folder) {
+    private static MalformedInputs reader(Path folder) {
         byte[] sample =
                 "{\"weight_map\": {\"a\": \"model-1.safetensors\", \"b\": \"model-2.safetensors\"}}".getBytes(UTF_8);
-        return new WrongInputs(List.of(sample), HubException.class, MAX_MEMORY, input -> {
+        return new MalformedInputs(List.of(sample), HubException.class, MAX_MEMORY, input -> {
             Files.write(folder.resolve(RepositoryFiles.INDEX), input);
             for (String name : RepositoryFiles.weights(folder)) {
                 assertThat(folder.resolve(name).normalize().getParent()).isEqualTo(folder);

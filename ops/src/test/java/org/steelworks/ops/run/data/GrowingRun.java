@@ -127,8 +127,9 @@ final class GrowingRun implements AutoCloseable {
             }
         }
         this.baseRecipe = recipe(weights);
-        this.buckets =
-                BucketPlan.of(ParameterTable.of(baseRecipe.training().model().spec())).size();
+        this.buckets = BucketPlan.of(
+                        ParameterTable.of(baseRecipe.training().model().spec()))
+                .size();
     }
 
     private static void countEvent(String event) {
@@ -395,7 +396,10 @@ final class GrowingRun implements AutoCloseable {
             return;
         }
         recordSteps(random.nextInt(3));
-        startGeneration(new Base(decidedStep, decidedStep, Base.Source.MEMBERS, ""), true, new DataPlace(decidedStep, generation + 1));
+        startGeneration(
+                new Base(decidedStep, decidedStep, Base.Source.MEMBERS, ""),
+                true,
+                new DataPlace(decidedStep, generation + 1));
     }
 
     private interface Mixing {
@@ -413,7 +417,7 @@ final class GrowingRun implements AutoCloseable {
             after.set(set, random.nextInt(5) == 0 ? 0 : WEIGHTS[random.nextInt(WEIGHTS.length)]);
             requested.put(random.nextBoolean() ? Integer.toString(set) : folder(set), after.get(set));
         }
-        MixtureChange change = get(mixing.with(AskedWeights.of(baseRecipe.training(), requested)));
+        MixtureChange change = get(mixing.with(RequestedWeights.of(baseRecipe.training(), requested)));
         assertThat(change.weights()).isEqualTo(after);
         mixtures.add(after);
         if (after.contains(0.0)) {
@@ -434,7 +438,7 @@ final class GrowingRun implements AutoCloseable {
 
     private void mixWhileRunning() throws Exception {
         if (sets == 1) {
-            assertThatThrownBy(() -> AskedWeights.of(baseRecipe.training(), Map.of("0", 2.0)))
+            assertThatThrownBy(() -> RequestedWeights.of(baseRecipe.training(), Map.of("0", 2.0)))
                     .hasMessageContaining("one shard set");
             return;
         }

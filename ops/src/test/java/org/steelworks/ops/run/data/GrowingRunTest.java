@@ -35,7 +35,9 @@ class GrowingRunTest {
     @Test
     void shouldTrainEachSampleOnceInEveryPassWhateverHappens() throws Exception {
         Long selectedSeed = Long.getLong("steel.seed");
-        for (long seed = selectedSeed == null ? 0 : selectedSeed; seed < (selectedSeed == null ? SCHEDULES : selectedSeed + 1); seed++) {
+        for (long seed = selectedSeed == null ? 0 : selectedSeed;
+                seed < (selectedSeed == null ? SCHEDULES : selectedSeed + 1);
+                seed++) {
             Path folder = Files.createDirectories(dir.resolve("seed-" + seed));
             try (GrowingRun run = new GrowingRun(seed, folder, kit)) {
                 run.runScenario();

@@ -100,7 +100,8 @@ class RunDataTest {
     void shouldRefuseSetsThatWerePackedDifferently() throws IOException {
         index("a", "tokenizer-1", VOCABULARY, BLOCK);
         index("b", "tokenizer-2", VOCABULARY, BLOCK);
-        assertRefused("{path: a}, {path: b}", mismatchMessageParts("b", "(digest tokenizer-2)", "a", "(digest tokenizer-1)"));
+        assertRefused(
+                "{path: a}, {path: b}", mismatchMessageParts("b", "(digest tokenizer-2)", "a", "(digest tokenizer-1)"));
         index("b", "tokenizer-1", VOCABULARY - 1, BLOCK);
         assertRefused(
                 "{path: a}, {path: b}",
@@ -191,7 +192,8 @@ class RunDataTest {
             digest = data.recipeDigest();
             Files.createDirectories(dir.resolve("run"));
             data.record()
-                    .mixStopped(AskedWeights.of(spec, Map.of(dir.resolve("a").toString(), 0.0, "1", 7.0)));
+                    .mixStopped(
+                            RequestedWeights.of(spec, Map.of(dir.resolve("a").toString(), 0.0, "1", 7.0)));
         }
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             assertThat(sets(data, 0, 12)).as("it waits").containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 0, 1, 1);
@@ -221,8 +223,9 @@ class RunDataTest {
     @Test
     void shouldRejectWeightsThatAreInvalidForTheRecipe() throws IOException {
         RunSpec.Training twoSets = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
-        assertThat(AskedWeights.of(twoSets, Map.of("0", 3.0))).isEqualTo(Map.of(0, 3.0));
-        assertWeightsRejected(twoSets, Map.of("2", 1.0), "no shard set '2'", "0: " + dir.resolve("a"), "1: " + dir.resolve("b"));
+        assertThat(RequestedWeights.of(twoSets, Map.of("0", 3.0))).isEqualTo(Map.of(0, 3.0));
+        assertWeightsRejected(
+                twoSets, Map.of("2", 1.0), "no shard set '2'", "0: " + dir.resolve("a"), "1: " + dir.resolve("b"));
         assertWeightsRejected(twoSets, Map.of("\0", 1.0), "no shard set");
         assertWeightsRejected(twoSets, Map.of("0", 1.0, dir.resolve("a").toString(), 2.0), "set 0", "two weights");
         assertWeightsRejected(twoSets, Map.of(), "no weight was given");
@@ -231,8 +234,9 @@ class RunDataTest {
         assertWeightsRejected(original, Map.of("0", 2.0), "data.order is original", "permuted");
     }
 
-    private static void assertWeightsRejected(RunSpec.Training spec, Map<String, Double> weights, String... messageParts) {
-        assertThatThrownBy(() -> AskedWeights.of(spec, weights))
+    private static void assertWeightsRejected(
+            RunSpec.Training spec, Map<String, Double> weights, String... messageParts) {
+        assertThatThrownBy(() -> RequestedWeights.of(spec, weights))
                 .isInstanceOf(InvalidMixture.class)
                 .hasMessageContainingAll(messageParts);
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.ModelTemplate;
 
 class OllamaTemplateTest {
     private static final String LOOP = "{{ range $i, $m := .Messages }}{{ $last := eq (len (slice $.Messages $i)) 1 }}";
@@ -99,7 +99,7 @@ class OllamaTemplateTest {
 
     private Optional<String> translate(String jinja) {
         return OllamaTemplate.of(
-                OwnTemplate.of(jinja, Map.of("bos_token", "<s>")),
+                ModelTemplate.of(jinja, Map.of("bos_token", "<s>")),
                 jinja,
                 "<s>",
                 LocalDateTime.of(2000, 1, 1, 0, 0),

@@ -95,8 +95,8 @@ class FolderRecipeTest {
         String twoSets = RECIPE.replace("{path: shards}", "{path: a, weight: 1}, {path: b, weight: 2}");
         writeExistingRun(twoSets, "1234", 3);
 
-        assertThatThrownBy(
-                        () -> FolderRecipe.requireSame(folder(twoSets.replace("weight: 2", "weight: 3"), "5678"), recipes))
+        assertThatThrownBy(() ->
+                        FolderRecipe.requireSame(folder(twoSets.replace("weight: 2", "weight: 3"), "5678"), recipes))
                 .hasMessageContaining("data.train is [weight 1.0, weight 3.0], the run has [weight 1.0, weight 2.0]")
                 .hasMessageContaining("`steel data mix`");
         assertThatThrownBy(() -> FolderRecipe.requireSame(folder(RECIPE, "5678"), recipes))

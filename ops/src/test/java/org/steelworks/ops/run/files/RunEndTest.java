@@ -42,7 +42,8 @@ class RunEndTest {
 
         event("ended", SUSPENDED);
         assertThat(RunEnd.reason(run, Instant.now())).isEmpty();
-        assertThat(RunEnd.reason(run, Instant.now().plus(Duration.ofMinutes(11))).orElseThrow())
+        assertThat(RunEnd.reason(run, Instant.now().plus(Duration.ofMinutes(11)))
+                        .orElseThrow())
                 .startsWith("its node shut down");
 
         Files.writeString(

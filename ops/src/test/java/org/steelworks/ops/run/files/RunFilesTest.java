@@ -147,7 +147,9 @@ class RunFilesTest {
     private RunDataFile data() {
         Path dir = folder.resolve("D");
         try {
-            return RunDataFile.read(dir) == null ? DataFiles.singleSet(dir) : DataFiles.open(dir, RunDataFile.read(dir));
+            return RunDataFile.read(dir) == null
+                    ? DataFiles.singleSet(dir)
+                    : DataFiles.open(dir, RunDataFile.read(dir));
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
@@ -500,13 +502,16 @@ class RunFilesTest {
                 .as("the checkpoint of other workers counts as the chapter's own")
                 .isEqualTo(Base.checkpoint(2, 2, opening));
         files.generation(plan(2, Base.checkpoint(2, 2, opening)), other, 1e9);
-        assertThat(get(files.record(List.of(withDuration(1, divergentDecision(3)))))).isInstanceOf(RunPorts.Durable.class);
+        assertThat(get(files.record(List.of(withDuration(1, divergentDecision(3))))))
+                .isInstanceOf(RunPorts.Durable.class);
         get(files.close());
 
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
-        assertThat(get(reopened.open())).isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second, false, null));
+        assertThat(get(reopened.open()))
+                .isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second, false, null));
         begin(reopened, plan(3, Base.checkpoint(2, 2, opening)));
-        assertThat(get(reopened.record(List.of(withDuration(1, divergentDecision(3)), step(4))))).isInstanceOf(RunPorts.Durable.class);
+        assertThat(get(reopened.record(List.of(withDuration(1, divergentDecision(3)), step(4)))))
+                .isInstanceOf(RunPorts.Durable.class);
         assertThat(get(reopened.record(List.of(step(3))))).isInstanceOf(RunPorts.Differs.class);
         get(reopened.close());
 

@@ -80,8 +80,8 @@ class AnswerJudgeTest {
     @Test
     void shouldSendAllFieldsToTheRewardProgram() throws IOException {
         Path receivedInput = dir.resolve("heard");
-        Path program =
-                Files.writeString(dir.resolve("reward.sh"), "read -r line; echo \"$line\" > " + receivedInput + "; echo -0.5");
+        Path program = Files.writeString(
+                dir.resolve("reward.sh"), "read -r line; echo \"$line\" > " + receivedInput + "; echo -0.5");
 
         RewardFunction.Judged judged = judged(
                 settings("", List.of("sh", program.toString()), false),

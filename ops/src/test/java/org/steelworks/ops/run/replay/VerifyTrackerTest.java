@@ -72,12 +72,14 @@ class VerifyTrackerTest {
     void shouldAssignPartsOnlyToMatchingFingerprints() {
         VerifyTracker tracker = new VerifyTracker(List.of(A, C), List.of());
 
-        assertThat(tracker.incompatibility(new Fingerprint(Map.of("libtorch", "3")))).isPresent();
+        assertThat(tracker.incompatibility(new Fingerprint(Map.of("libtorch", "3"))))
+                .isPresent();
         assertThat(tracker.incompatibility(TWO)).isEmpty();
         assertThat(tracker.assign("two", TWO)).contains(C);
         assertThat(tracker.incompatibility(TWO)).as("its part may be lost").isEmpty();
         tracker.verified("two", verdict(C, null));
-        assertThat(tracker.incompatibility(TWO)).hasValueSatisfying(reason -> assertThat(reason).contains("libtorch"));
+        assertThat(tracker.incompatibility(TWO))
+                .hasValueSatisfying(reason -> assertThat(reason).contains("libtorch"));
 
         tracker.skipUnmatchedChapters("nobody computes them");
 

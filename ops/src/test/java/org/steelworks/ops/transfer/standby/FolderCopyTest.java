@@ -32,7 +32,7 @@ class FolderCopyTest {
     private final AtomicLong nowNs = new AtomicLong();
     private Path remoteDir;
     private Path ours;
-    private StandbyBook tracker;
+    private StandbyTracker tracker;
     private JobsFolder source;
     private FolderCopy copy;
 
@@ -40,7 +40,7 @@ class FolderCopyTest {
     void setUp() throws IOException {
         remoteDir = Files.createDirectories(folder.resolve("theirs")).toRealPath();
         ours = Files.createDirectories(folder.resolve("ours")).toRealPath();
-        tracker = new StandbyBook(remoteDir, nowNs::get);
+        tracker = new StandbyTracker(remoteDir, nowNs::get);
         source = new JobsFolder(remoteDir, tracker, nowNs::get);
         copy = new FolderCopy(ours, source);
     }
@@ -247,7 +247,7 @@ class FolderCopyTest {
         tracker.copied(new Copied("node-2", RUN, -1, true));
         assertThat(run.have(second, true)).as("it cannot take them").isTrue();
         tracker.copied(new Copied("node-2", RUN, first, false));
-        nowNs.addAndGet(StandbyBook.ACK_TIMEOUT_NS + 1);
+        nowNs.addAndGet(StandbyTracker.ACK_TIMEOUT_NS + 1);
         assertThat(run.have(second, false)).as("it is silent").isTrue();
         assertThat(tracker.of(folder.resolve("elsewhere")).have(9, true)).isTrue();
     }

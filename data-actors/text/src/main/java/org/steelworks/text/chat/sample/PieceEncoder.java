@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.MatchResult;
-import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.SpecialTokenMatcher;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
@@ -17,7 +17,7 @@ public final class PieceEncoder {
     private static final int INITIAL_LOOKBACK = 64;
 
     private final Function<MarkedText, int[]> encoder;
-    private final SpelledTokens tokens;
+    private final SpecialTokenMatcher tokens;
 
     /**
      * A prefix that absorbs the space that SentencePiece tokenizers prepend. It is a line feed, or empty if not needed.
@@ -27,7 +27,7 @@ public final class PieceEncoder {
     /** @param isJoined false if the whole text has a token that crosses the start of the piece, and thus other ids */
     public record Piece(int[] ids, boolean isJoined) {}
 
-    public PieceEncoder(Function<MarkedText, int[]> encoder, SpelledTokens tokens) {
+    public PieceEncoder(Function<MarkedText, int[]> encoder, SpecialTokenMatcher tokens) {
         this.encoder = encoder;
         this.tokens = tokens;
         MarkedText letter = MarkedText.of("a");
@@ -47,7 +47,8 @@ public final class PieceEncoder {
         MarkedText piece = text.substring(from, to);
         return encodeAfter(text.substring(lastToken(text, from), from), piece)
                 .map(ids -> new Piece(ids, true))
-                .orElseGet(() -> new Piece(encodeAfter(dummyPrefix, piece).orElseGet(() -> encoder.apply(piece)), false));
+                .orElseGet(
+                        () -> new Piece(encodeAfter(dummyPrefix, piece).orElseGet(() -> encoder.apply(piece)), false));
     }
 
     private int lastToken(MarkedText text, int before) {

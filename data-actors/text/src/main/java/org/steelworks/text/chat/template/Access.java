@@ -6,7 +6,7 @@ import org.steelworks.text.chat.template.value.Arithmetic;
 import org.steelworks.text.chat.template.value.Callable;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.Namespace;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
 
@@ -15,13 +15,13 @@ final class Access {
     private Access() {}
 
     /** Evaluates {@code value.name}. A method takes precedence over an element. */
-    static Object field(Run run, Object value, String name) {
+    static Object field(RenderContext run, Object value, String name) {
         Callable method = method(value, name);
         return method != null ? method : element(run, value, MarkedText.of(name));
     }
 
     /** Evaluates {@code value[key]}. An element takes precedence over a method. */
-    static Object item(Run run, Object value, Object key) {
+    static Object item(RenderContext run, Object value, Object key) {
         Object element = element(run, value, key);
         Callable method =
                 element instanceof Undefined && key instanceof MarkedText ? method(value, key.toString()) : null;
@@ -38,12 +38,12 @@ final class Access {
         return value instanceof List<?> list ? ListMethods.named(list, name) : null;
     }
 
-    private static Object element(Run run, Object value, Object key) {
+    private static Object element(RenderContext run, Object value, Object key) {
         run.spend(1);
         if (value instanceof Undefined missing) {
             throw run.failure(missing.reason());
         }
-        if (value instanceof LoopPlace loop) {
+        if (value instanceof LoopContext loop) {
             return loop.field(String.valueOf(key));
         }
         if (value instanceof Namespace namespace) {
@@ -61,7 +61,9 @@ final class Access {
             if (value instanceof MarkedText text) {
                 run.spend(text.length());
                 long at = resolveIndex(key, text.size());
-                return at >= 0 ? text.substring(text.offsetOf((int) at), text.offsetOf((int) at + 1)) : missing(value, key);
+                return at >= 0
+                        ? text.substring(text.offsetOf((int) at), text.offsetOf((int) at + 1))
+                        : missing(value, key);
             }
         }
         return missing(value, key);
@@ -79,7 +81,7 @@ final class Access {
     }
 
     /** Checks that a value can be a map key, and returns it. */
-    static Object key(Run run, Object key) {
+    static Object key(RenderContext run, Object key) {
         if (key instanceof List<?> || key instanceof Map<?, ?>) {
             throw run.failure("it looks for " + Values.type(key) + " among the keys of a map");
         }

@@ -11,21 +11,21 @@ import org.steelworks.text.chat.template.value.Values;
 /** Parses the argument list of a call. */
 record ArgumentParser(Cursor cursor, ExpressionParser expressions) {
     /** Parsed arguments, which are evaluated at call time. */
-    interface Given {
-        Given EMPTY = scope -> Arguments.NONE;
+    interface ArgumentList {
+        ArgumentList EMPTY = scope -> Arguments.NONE;
 
         Arguments evaluate(Scope scope);
     }
 
     /** One positional or keyword argument, or a {@code *args} or {@code **kwargs} expansion. */
-    private interface Gift {
+    private interface Argument {
         void add(Scope scope, List<Object> positional, Map<String, Object> named);
     }
 
     /** Parses a parenthesized argument list. */
-    Given read() {
+    ArgumentList read() {
         cursor.expectSymbol("(");
-        List<Gift> parsed = new ArrayList<>();
+        List<Argument> parsed = new ArrayList<>();
         while (!cursor.acceptSymbol(")")) {
             parsed.add(argument());
             if (!cursor.isSymbol(")")) {
@@ -33,7 +33,7 @@ record ArgumentParser(Cursor cursor, ExpressionParser expressions) {
             }
         }
         if (parsed.isEmpty()) {
-            return Given.EMPTY;
+            return ArgumentList.EMPTY;
         }
         return scope -> {
             Arguments arguments = new Arguments(new ArrayList<>(), new LinkedHashMap<>());
@@ -42,7 +42,7 @@ record ArgumentParser(Cursor cursor, ExpressionParser expressions) {
         };
     }
 
-    private Gift argument() {
+    private Argument argument() {
         if (cursor.acceptSymbol("*")) {
             Expression list = expressions.expression();
             return (scope, positional, named) -> positional.addAll(Values.list(scope.run(), list.evaluate(scope)));

@@ -6,14 +6,14 @@ import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.Arithmetic;
 import org.steelworks.text.chat.template.value.Callable;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.PythonFormat;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
-import org.steelworks.text.chat.template.value.Written;
 
 /** A Jinja test, as in {@code value is defined}. */
 interface Check {
-    boolean of(Run run, Object value, Arguments arguments);
+    boolean of(RenderContext run, Object value, Arguments arguments);
 
     /** Returns the test with this name, or null. */
     static Check named(String name) {
@@ -36,8 +36,8 @@ interface Check {
                         || value instanceof MarkedText
                         || value instanceof Undefined;
             case "lower", "upper" ->
-                (run, value, args) -> Values.isTrue(
-                        TextMethods.named(Written.text(run, value), "is" + name).call(run, args));
+                (run, value, args) -> Values.isTrue(TextMethods.named(PythonFormat.text(run, value), "is" + name)
+                        .call(run, args));
             case "odd" -> (run, value, args) -> Comparison.equal(run, Arithmetic.of(run, "%", value, 2L), 1L);
             case "even" -> (run, value, args) -> Comparison.equal(run, Arithmetic.of(run, "%", value, 2L), 0L);
             case "divisibleby" ->
@@ -57,7 +57,7 @@ interface Check {
         return (run, value, args) -> Comparison.evaluate(run, operator, value, operand(run, args));
     }
 
-    private static Object operand(Run run, Arguments args) {
+    private static Object operand(RenderContext run, Arguments args) {
         return args.of(run, "the test", "value")[0];
     }
 }

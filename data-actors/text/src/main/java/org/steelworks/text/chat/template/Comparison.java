@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.text.chat.template.value.Arithmetic;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.PythonFormat;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
-import org.steelworks.text.chat.template.value.Written;
 
 /** Evaluates the equality, ordering and membership operators. */
 final class Comparison {
     private Comparison() {}
 
-    static boolean evaluate(Run run, String operator, Object left, Object right) {
+    static boolean evaluate(RenderContext run, String operator, Object left, Object right) {
         return switch (operator) {
             case "==" -> equal(run, left, right, 0);
             case "!=" -> !equal(run, left, right, 0);
@@ -28,14 +28,14 @@ final class Comparison {
         };
     }
 
-    static boolean equal(Run run, Object left, Object right) {
+    static boolean equal(RenderContext run, Object left, Object right) {
         return equal(run, left, right, 0);
     }
 
-    private static boolean equal(Run run, Object left, Object right, int depth) {
+    private static boolean equal(RenderContext run, Object left, Object right, int depth) {
         run.spend(1);
-        if (depth > Written.MAX_NESTING) {
-            throw run.failure("it compares more than " + Written.MAX_NESTING + " lists within one another");
+        if (depth > PythonFormat.MAX_NESTING) {
+            throw run.failure("it compares more than " + PythonFormat.MAX_NESTING + " lists within one another");
         }
         if (Arithmetic.isNumber(left) && Arithmetic.isNumber(right)) {
             return compare(run, left, right) == 0;
@@ -60,7 +60,7 @@ final class Comparison {
     }
 
     /** Compares two values. The result is negative if the left one is smaller. */
-    static int compare(Run run, Object left, Object right) {
+    static int compare(RenderContext run, Object left, Object right) {
         if (Arithmetic.isNumber(left) && Arithmetic.isNumber(right)) {
             return left instanceof Double || right instanceof Double
                     ? Double.compare(Arithmetic.toDouble(left) + 0.0, Arithmetic.toDouble(right) + 0.0)
@@ -77,7 +77,7 @@ final class Comparison {
         throw run.failure("it compares " + Values.type(left) + " with " + Values.type(right));
     }
 
-    private static boolean isIn(Run run, Object item, Object container) {
+    private static boolean isIn(RenderContext run, Object item, Object container) {
         if (container instanceof MarkedText text) {
             run.spend(text.length());
             return text.toString().contains(Values.text(run, item).toString());

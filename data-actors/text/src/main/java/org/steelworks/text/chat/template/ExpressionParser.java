@@ -6,12 +6,12 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.steelworks.text.chat.template.Token.Kind;
 import org.steelworks.text.chat.template.value.Arithmetic;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.PythonFormat;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
-import org.steelworks.text.chat.template.value.Written;
 
 /**
  * A recursive-descent expression parser with one method per precedence level, lowest first. Operator chains are stored
@@ -23,18 +23,18 @@ final class ExpressionParser {
     private record Operand(String operator, Expression value) {}
 
     private interface Operation {
-        Object of(Run run, String operator, Object left, Object right);
+        Object of(RenderContext run, String operator, Object left, Object right);
     }
 
     private final Cursor cursor;
-    private final LinkParser postfix;
+    private final PostfixParser postfix;
 
     ExpressionParser(Cursor cursor) {
         this.cursor = cursor;
-        postfix = new LinkParser(cursor, this);
+        postfix = new PostfixParser(cursor, this);
     }
 
-    LinkParser postfix() {
+    PostfixParser postfix() {
         return postfix;
     }
 
@@ -160,8 +160,8 @@ final class ExpressionParser {
 
     private Expression concatenation() {
         return chain(Set.of("~"), this::product, (run, operator, left, right) -> new TextBuilder(run)
-                .add(Written.text(run, left))
-                .add(Written.text(run, right))
+                .add(PythonFormat.text(run, left))
+                .add(PythonFormat.text(run, right))
                 .build());
     }
 
@@ -176,7 +176,8 @@ final class ExpressionParser {
     private Expression chain(Set<String> operators, Supplier<Expression> part, Operation operation) {
         Expression first = part.get();
         List<Operand> others = new ArrayList<>();
-        while (cursor.token().kind() == Kind.SIGN && operators.contains(cursor.token().text())) {
+        while (cursor.token().kind() == Kind.SIGN
+                && operators.contains(cursor.token().text())) {
             others.add(new Operand(cursor.take().text(), part.get()));
         }
         if (others.isEmpty()) {

@@ -10,27 +10,28 @@ import java.util.regex.Pattern;
 import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.Arithmetic;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.PythonFormat;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
-import org.steelworks.text.chat.template.value.Written;
 
 /** A Jinja filter, as in {@code value | trim}. */
 interface Filter {
-    Object of(Run run, Object value, Arguments arguments);
+    Object of(RenderContext run, Object value, Arguments arguments);
 
     /** Returns the filter with this name, or null. */
     static Filter named(String name) {
         return switch (name) {
-            case "trim" -> (run, value, args) -> TextMethods.strip(run, Written.text(run, value), args, true, true);
-            case "upper" -> (run, value, args) -> Letters.upper(run, Written.text(run, value));
-            case "lower" -> (run, value, args) -> Letters.lower(run, Written.text(run, value));
-            case "capitalize" -> (run, value, args) -> Letters.capitalized(run, Written.text(run, value));
-            case "title" -> (run, value, args) -> title(run, Written.text(run, value));
-            case "string" -> (run, value, args) -> Written.text(run, value);
+            case "trim" ->
+                (run, value, args) -> TextMethods.strip(run, PythonFormat.text(run, value), args, true, true);
+            case "upper" -> (run, value, args) -> CaseConversion.upper(run, PythonFormat.text(run, value));
+            case "lower" -> (run, value, args) -> CaseConversion.lower(run, PythonFormat.text(run, value));
+            case "capitalize" -> (run, value, args) -> CaseConversion.capitalized(run, PythonFormat.text(run, value));
+            case "title" -> (run, value, args) -> title(run, PythonFormat.text(run, value));
+            case "string" -> (run, value, args) -> PythonFormat.text(run, value);
             // Output is never HTML-escaped here, so "safe" only converts to a string.
-            case "safe" -> (run, value, args) -> Written.text(run, value);
+            case "safe" -> (run, value, args) -> PythonFormat.text(run, value);
             case "tojson" -> Json::of;
             case "length", "count" -> (run, value, args) -> length(run, value);
             case "list" -> (run, value, args) -> new ArrayList<Object>(Values.list(run, value));
@@ -57,7 +58,7 @@ interface Filter {
                 };
             case "replace" ->
                 (run, value, args) -> TextMethods.replace(
-                        run, Written.text(run, value), args.of(run, "replace", "old", "new", "count"));
+                        run, PythonFormat.text(run, value), args.of(run, "replace", "old", "new", "count"));
             case "default", "d" ->
                 (run, value, args) -> {
                     Object[] values = args.of(run, "default", "default_value", "boolean");
@@ -80,7 +81,7 @@ interface Filter {
         };
     }
 
-    private static long length(Run run, Object value) {
+    private static long length(RenderContext run, Object value) {
         if (value instanceof MarkedText text) {
             run.spend(text.length());
             return text.size();
@@ -88,19 +89,19 @@ interface Filter {
         return Values.list(run, value).size();
     }
 
-    private static Object firstOrLast(Run run, Object value, boolean isFirst) {
+    private static Object firstOrLast(RenderContext run, Object value, boolean isFirst) {
         List<?> list = Values.list(run, value);
         return list.isEmpty()
                 ? new Undefined("it takes an element of an empty list")
                 : list.get(isFirst ? 0 : list.size() - 1);
     }
 
-    private static Object reverse(Run run, Object value, Arguments args) {
+    private static Object reverse(RenderContext run, Object value, Arguments args) {
         args.of(run, "reverse");
         return Slice.of(run, value instanceof MarkedText ? value : Values.list(run, value), null, null, -1L);
     }
 
-    private static Object sort(Run run, Object value, Arguments args) {
+    private static Object sort(RenderContext run, Object value, Arguments args) {
         Object[] values = args.of(run, "sort", "reverse", "case_sensitive", "attribute");
         List<Object> sorted = new ArrayList<>(Values.list(run, value));
         boolean caseSensitive = Values.isTrue(values[1]);
@@ -110,29 +111,29 @@ interface Filter {
         return sorted;
     }
 
-    private static Object join(Run run, Object value, Arguments args) {
+    private static Object join(RenderContext run, Object value, Arguments args) {
         Object[] values = args.of(run, "join", "d", "attribute");
         List<Object> texts = new ArrayList<>();
         for (Object element : Values.list(run, value)) {
-            texts.add(Written.text(run, Selection.attribute(run, element, values[1])));
+            texts.add(PythonFormat.text(run, Selection.attribute(run, element, values[1])));
         }
-        return TextMethods.join(run, texts, Written.text(run, values[0]));
+        return TextMethods.join(run, texts, PythonFormat.text(run, values[0]));
     }
 
-    private static MarkedText title(Run run, MarkedText text) {
+    private static MarkedText title(RenderContext run, MarkedText text) {
         TextBuilder out = new TextBuilder(run);
         int from = 0;
         Matcher boundary = Pattern.compile("[-\\s({\\[<]+", Pattern.UNICODE_CHARACTER_CLASS)
                 .matcher(text.toString());
         while (from < text.length()) {
             int to = boundary.find(from) ? boundary.end() : text.length();
-            out.add(Letters.capitalized(run, text.substring(from, to)));
+            out.add(CaseConversion.capitalized(run, text.substring(from, to)));
             from = to;
         }
         return out.build();
     }
 
-    private static MarkedText indent(Run run, Object value, Arguments args) {
+    private static MarkedText indent(RenderContext run, Object value, Arguments args) {
         Object[] values = args.of(run, "indent", "width", "first", "blank");
         MarkedText space = values[0] instanceof MarkedText text
                 ? text
@@ -142,8 +143,12 @@ interface Filter {
                                         ? 4
                                         : Math.max(0, Math.min(1000, Values.toInt(run, values[0])))));
         TextBuilder out = new TextBuilder(run);
-        List<MarkedText> lines = Cut.lines(
-                new TextBuilder(run).add(Written.text(run, value)).add("\n").build(), false);
+        List<MarkedText> lines = TextSplitting.lines(
+                new TextBuilder(run)
+                        .add(PythonFormat.text(run, value))
+                        .add("\n")
+                        .build(),
+                false);
         for (int i = 0; i < lines.size(); i++) {
             out.add(i > 0 ? "\n" : "");
             if (i == 0 ? Values.isTrue(values[1]) : lines.get(i).length() > 0 || Values.isTrue(values[2])) {

@@ -8,11 +8,11 @@ import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.Callable;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.Namespace;
+import org.steelworks.text.chat.template.value.PythonFormat;
 import org.steelworks.text.chat.template.value.RefusedConversation;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
-import org.steelworks.text.chat.template.value.Written;
 
 /** The global functions that Jinja and transformers provide to templates. */
 final class Functions {
@@ -23,7 +23,7 @@ final class Functions {
             "raise_exception",
             (run, args) -> {
                 throw new RefusedConversation("the model's chat template refuses this conversation: "
-                        + Written.text(run, args.of(run, "raise_exception", "message")[0]));
+                        + PythonFormat.text(run, args.of(run, "raise_exception", "message")[0]));
             },
             TIME,
             (run, args) -> TimeText.of(
@@ -53,14 +53,14 @@ final class Functions {
         ALL.forEach(scope::set);
     }
 
-    private static Map<Object, Object> fields(Run run, Arguments args) {
+    private static Map<Object, Object> fields(RenderContext run, Arguments args) {
         Map<Object, Object> fields = new LinkedHashMap<>();
         args.positional().forEach(map -> fields.putAll(fields(run, map)));
         args.named().forEach((name, value) -> fields.put(MarkedText.of(name), value));
         return fields;
     }
 
-    static Map<?, ?> fields(Run run, Object value) {
+    static Map<?, ?> fields(RenderContext run, Object value) {
         if (value instanceof Map<?, ?> map) {
             run.spend(map.size());
             return map;
@@ -68,7 +68,7 @@ final class Functions {
         throw run.unsupported("a map that is made of " + Values.type(value));
     }
 
-    private static List<Object> range(Run run, Arguments args) {
+    private static List<Object> range(RenderContext run, Arguments args) {
         Object[] values = args.of(run, "range", "start", "stop", "step");
         boolean onlyStop = values[1] == Undefined.ARGUMENT;
         long start = onlyStop ? 0 : Values.toInt(run, values[0]);

@@ -3,7 +3,7 @@ package org.steelworks.text.chat.template;
 import java.time.LocalDateTime;
 import java.util.Map;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Values;
 
@@ -52,7 +52,7 @@ public final class JinjaTemplate {
      */
     public MarkedText render(Map<String, ?> values, LocalDateTime now) {
         Object converted = Values.of(values);
-        Run run = new Run(now, nesting, Values.characters(converted));
+        RenderContext run = new RenderContext(now, nesting, Values.characters(converted));
         Scope scope = new Scope(run, null);
         Functions.defineIn(scope);
         values.forEach((name, value) -> scope.set(name, Values.of(value)));

@@ -8,15 +8,15 @@ import java.util.Locale;
 import java.util.Map;
 import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.PythonFormat;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
-import org.steelworks.text.chat.template.value.Written;
 
 /** Implements the {@code tojson} filter, with the spacing of Python's {@code json.dumps}. */
 final class Json {
-    private final Run run;
+    private final RenderContext run;
     private final TextBuilder out;
     private final boolean ensureAscii;
     private final boolean sortKeys;
@@ -24,7 +24,7 @@ final class Json {
     private final MarkedText comma;
     private final MarkedText colon;
 
-    private Json(Run run, Object ensureAscii, Object indent, Object separators, Object sortKeys) {
+    private Json(RenderContext run, Object ensureAscii, Object indent, Object separators, Object sortKeys) {
         this.run = run;
         this.out = new TextBuilder(run);
         this.ensureAscii = Values.isTrue(ensureAscii);
@@ -34,13 +34,14 @@ final class Json {
                 ? null
                 : indent instanceof MarkedText text
                         ? text.toString()
-                        : " ".repeat(Math.max(0, Math.min(Written.MAX_NESTING, Values.toInt(run, indent))));
+                        : " ".repeat(Math.max(0, Math.min(PythonFormat.MAX_NESTING, Values.toInt(run, indent))));
         boolean hasSeparators = separators instanceof List<?> list && list.size() == 2;
-        this.comma = hasSeparators ? Values.text(run, ((List<?>) separators).get(0)) : MarkedText.of(isOneLine ? ", " : ",");
+        this.comma =
+                hasSeparators ? Values.text(run, ((List<?>) separators).get(0)) : MarkedText.of(isOneLine ? ", " : ",");
         this.colon = hasSeparators ? Values.text(run, ((List<?>) separators).get(1)) : MarkedText.of(": ");
     }
 
-    static MarkedText of(Run run, Object value, Arguments arguments) {
+    static MarkedText of(RenderContext run, Object value, Arguments arguments) {
         Object[] options = arguments.of(run, "tojson", "ensure_ascii", "indent", "separators", "sort_keys");
         Json json = new Json(run, options[0], options[1], options[2], options[3]);
         json.write(value, 0);
@@ -49,8 +50,8 @@ final class Json {
 
     private void write(Object value, int depth) {
         run.spend(1);
-        if (depth > Written.MAX_NESTING) {
-            throw run.failure("it writes JSON of more than " + Written.MAX_NESTING + " lists within one another");
+        if (depth > PythonFormat.MAX_NESTING) {
+            throw run.failure("it writes JSON of more than " + PythonFormat.MAX_NESTING + " lists within one another");
         }
         if (value == null) {
             out.add("null");
@@ -59,7 +60,7 @@ final class Json {
         } else if (value instanceof Boolean || value instanceof Long || value instanceof BigInteger) {
             out.add(value.toString());
         } else if (value instanceof Double number) {
-            out.add(Written.number(number).replace("inf", "Infinity").replace("nan", "NaN"));
+            out.add(PythonFormat.number(number).replace("inf", "Infinity").replace("nan", "NaN"));
         } else if (value instanceof Map<?, ?> map) {
             map(map, depth);
         } else if (value instanceof List<?> list) {

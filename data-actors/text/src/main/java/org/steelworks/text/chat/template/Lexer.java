@@ -138,7 +138,9 @@ final class Lexer {
             if (position >= all.length()) {
                 throw new UnknownConstruct(begin, "a tag without end");
             }
-            String control = all.startsWith("-" + close, position) ? "-" : !isOutput && all.startsWith("+%}", position) ? "+" : "";
+            String control = all.startsWith("-" + close, position)
+                    ? "-"
+                    : !isOutput && all.startsWith("+%}", position) ? "+" : "";
             if (open.isEmpty() && all.startsWith(close, position + control.length())) {
                 add(Kind.CLOSE, "", position);
                 position += control.length() + 2;
@@ -146,7 +148,8 @@ final class Lexer {
                 return;
             }
             if (!word.region(position, all.length()).lookingAt()) {
-                throw new UnknownConstruct(lineOf(position), "the sign " + all.substring(position, all.offsetByCodePoints(position, 1)));
+                throw new UnknownConstruct(
+                        lineOf(position), "the sign " + all.substring(position, all.offsetByCodePoints(position, 1)));
             }
             add(word, open);
             position = word.end();

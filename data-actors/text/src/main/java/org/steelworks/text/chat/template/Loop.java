@@ -15,7 +15,7 @@ record Loop(int line, Target target, Expression values, Expression condition, St
         implements Statement {
 
     @Override
-    public Then write(Scope scope, TextBuilder out) {
+    public Flow write(Scope scope, TextBuilder out) {
         scope.run().enterLine(line);
         List<?> list = Values.list(scope.run(), values.evaluate(scope));
         if (condition != null) {
@@ -29,12 +29,12 @@ record Loop(int line, Target target, Expression values, Expression condition, St
             scope.run().enterLine(line);
             Scope iterationScope = scope.child();
             target.set(iterationScope, list.get(i));
-            iterationScope.set("loop", new LoopPlace(list, i, lastChangedArgs));
-            if (body.write(iterationScope, out) == Then.BEHIND_LOOP) {
+            iterationScope.set("loop", new LoopContext(list, i, lastChangedArgs));
+            if (body.write(iterationScope, out) == Flow.BEHIND_LOOP) {
                 break;
             }
         }
-        return Then.ON;
+        return Flow.ON;
     }
 
     private List<?> filtered(List<?> list, Scope scope) {

@@ -29,7 +29,11 @@ record Macro(String name, List<Parameter> parameters, Statement body) {
             for (int i = 0; i < names.length; i++) {
                 Expression defaultValue = parameters.get(i).defaultValue();
                 boolean isMissing = values[i] == Undefined.ARGUMENT;
-                scope.set(names[i], !isMissing ? values[i] : defaultValue == null ? missing(names[i]) : defaultValue.evaluate(scope));
+                scope.set(
+                        names[i],
+                        !isMissing
+                                ? values[i]
+                                : defaultValue == null ? missing(names[i]) : defaultValue.evaluate(scope));
             }
             run.enterCall();
             TextBuilder out = new TextBuilder(run);

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.steelworks.text.chat.template.value.Callable;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Values;
 
@@ -35,13 +35,15 @@ final class MapMethods {
                 (run, args) -> {
                     Object[] values = args.of(run, "get", "key", "default");
                     Object key = Access.key(run, values[0]);
-                    return map.containsKey(key) ? map.get(key) : args.positional().size() > 1 ? values[1] : null;
+                    return map.containsKey(key)
+                            ? map.get(key)
+                            : args.positional().size() > 1 ? values[1] : null;
                 };
             default -> null;
         };
     }
 
-    static List<Object> items(Run run, Map<?, ?> map) {
+    static List<Object> items(RenderContext run, Map<?, ?> map) {
         run.spend(map.size());
         List<Object> items = new ArrayList<>();
         map.forEach((key, value) -> items.add(Tuple.of(key, value)));

@@ -3,14 +3,14 @@ package org.steelworks.text.chat.template;
 import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.Arithmetic;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.Undefined;
 
 /** Implements the {@code int} and {@code float} filters. */
 final class Numbers {
     private Numbers() {}
 
-    static Object toInt(Run run, Object value, Arguments args) {
+    static Object toInt(RenderContext run, Object value, Arguments args) {
         Object[] values = args.of(run, "int", "default", "base");
         if (values[1] != Undefined.ARGUMENT) {
             throw run.unsupported("the filter 'int' with a base");
@@ -23,7 +23,7 @@ final class Numbers {
         return number instanceof Long ? number : orDefault(values[0], 0L);
     }
 
-    static Object toFloat(Run run, Object value, Arguments args) {
+    static Object toFloat(RenderContext run, Object value, Arguments args) {
         Object fallback = args.of(run, "float", "default")[0];
         Object number = number(value);
         return number == null ? orDefault(fallback, 0.0) : (Object) Arithmetic.toDouble(number);
@@ -37,7 +37,7 @@ final class Numbers {
         if (!(value instanceof MarkedText text)) {
             return value instanceof Number || value instanceof Boolean ? value : null;
         }
-        String digits = Cut.strip(text, null, true, true).toString();
+        String digits = TextSplitting.strip(text, null, true, true).toString();
         if (digits.matches("[-+]?\\d{1,18}")) {
             return Long.valueOf(digits);
         }

@@ -2,16 +2,16 @@ package org.steelworks.text.chat.template;
 
 import java.util.HashMap;
 import java.util.Map;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.Undefined;
 
 /** A variable scope. Variables set inside a loop or macro are not visible outside it. */
 final class Scope {
-    private final Run run;
+    private final RenderContext run;
     private final Scope parent;
     private final Map<String, Object> names = new HashMap<>();
 
-    Scope(Run run, Scope parent) {
+    Scope(RenderContext run, Scope parent) {
         this.run = run;
         this.parent = parent;
     }
@@ -20,7 +20,7 @@ final class Scope {
         return new Scope(run, this);
     }
 
-    Run run() {
+    RenderContext run() {
         return run;
     }
 

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Undefined;
 import org.steelworks.text.chat.template.value.Values;
@@ -15,7 +15,7 @@ import org.steelworks.text.chat.template.value.Values;
 final class Selection {
     private Selection() {}
 
-    static Object map(Run run, Object value, Arguments args) {
+    static Object map(RenderContext run, Object value, Arguments args) {
         List<Object> results = new ArrayList<>();
         Object attribute = args.named().get("attribute");
         if (attribute != null) {
@@ -40,7 +40,7 @@ final class Selection {
         return results;
     }
 
-    static Object select(Run run, Object value, Arguments args, boolean byAttribute, boolean wanted) {
+    static Object select(RenderContext run, Object value, Arguments args, boolean byAttribute, boolean wanted) {
         int argIndex = byAttribute ? 1 : 0;
         if (args.positional().size() < argIndex) {
             throw run.failure("it selects by a field without a name");
@@ -56,7 +56,8 @@ final class Selection {
         }
         List<Object> selected = new ArrayList<>();
         for (Object element : Values.list(run, value)) {
-            Object subject = byAttribute ? attribute(run, element, args.positional().get(0)) : element;
+            Object subject =
+                    byAttribute ? attribute(run, element, args.positional().get(0)) : element;
             if (check.of(run, subject, args.from(argIndex)) == wanted) {
                 selected.add(element);
             }
@@ -65,7 +66,7 @@ final class Selection {
     }
 
     /** Resolves a dotted attribute path. Returns the element itself if no attribute is named. */
-    static Object attribute(Run run, Object element, Object name) {
+    static Object attribute(RenderContext run, Object element, Object name) {
         if (name instanceof Undefined || name == null) {
             return element;
         }
@@ -81,15 +82,15 @@ final class Selection {
     }
 
     /** The sort key of an element. */
-    static Object key(Run run, Object element, Object attribute, boolean caseSensitive) {
+    static Object key(RenderContext run, Object element, Object attribute, boolean caseSensitive) {
         Object key = attribute(run, element, attribute);
         if (key instanceof Tuple pair) {
             key = pair.get(0);
         }
-        return key instanceof MarkedText text && !caseSensitive ? Letters.lower(run, text) : key;
+        return key instanceof MarkedText text && !caseSensitive ? CaseConversion.lower(run, text) : key;
     }
 
-    static Object unique(Run run, List<?> list) {
+    static Object unique(RenderContext run, List<?> list) {
         List<Object> distinct = new ArrayList<>();
         List<Object> keys = new ArrayList<>();
         for (Object element : list) {

@@ -3,7 +3,7 @@ package org.steelworks.text.chat.template;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Undefined;
@@ -14,7 +14,7 @@ final class Slice {
     private Slice() {}
 
     /** Omitted bounds are null. */
-    static Object of(Run run, Object value, Object from, Object to, Object stepValue) {
+    static Object of(RenderContext run, Object value, Object from, Object to, Object stepValue) {
         int step = stepValue == null ? 1 : Values.toInt(run, stepValue);
         if (step == 0) {
             throw run.failure("it takes a slice in steps of 0");
@@ -28,7 +28,9 @@ final class Slice {
         }
         if (!(value instanceof MarkedText || value instanceof List<?>)) {
             throw run.failure(
-                    value instanceof Undefined missing ? missing.reason() : "it takes a slice of " + Values.type(value));
+                    value instanceof Undefined missing
+                            ? missing.reason()
+                            : "it takes a slice of " + Values.type(value));
         }
         List<?> all = Values.list(run, value);
         int end = bound(run, to, step > 0 ? all.size() : -1, all.size(), step);
@@ -46,7 +48,7 @@ final class Slice {
         return value instanceof Tuple ? new Tuple(part) : part;
     }
 
-    private static int bound(Run run, Object at, int defaultIndex, int size, int step) {
+    private static int bound(RenderContext run, Object at, int defaultIndex, int size, int step) {
         if (at == null) {
             return defaultIndex;
         }

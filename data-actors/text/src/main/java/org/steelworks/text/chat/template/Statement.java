@@ -6,23 +6,23 @@ import org.steelworks.text.chat.template.value.TextBuilder;
 /** A compiled template statement. */
 interface Statement {
     /** The control flow after a statement: proceed normally, {@code continue} or {@code break}. */
-    enum Then {
+    enum Flow {
         ON,
         NEXT_ROUND,
         BEHIND_LOOP
     }
 
-    Then write(Scope scope, TextBuilder out);
+    Flow write(Scope scope, TextBuilder out);
 
     static Statement all(List<Statement> parts) {
         return (scope, out) -> {
             for (Statement part : parts) {
-                Then flow = part.write(scope, out);
-                if (flow != Then.ON) {
+                Flow flow = part.write(scope, out);
+                if (flow != Flow.ON) {
                     return flow;
                 }
             }
-            return Then.ON;
+            return Flow.ON;
         };
     }
 }

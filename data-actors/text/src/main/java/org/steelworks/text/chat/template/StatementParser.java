@@ -3,17 +3,17 @@ package org.steelworks.text.chat.template;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.steelworks.text.chat.template.Statement.Then;
+import org.steelworks.text.chat.template.Statement.Flow;
 import org.steelworks.text.chat.template.Token.Kind;
 import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.PythonFormat;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.chat.template.value.Values;
-import org.steelworks.text.chat.template.value.Written;
 
 /** Parses literal text, output tags and statements. */
 record StatementParser(Cursor cursor, ExpressionParser expressions) {
-    private static final Statement NO_OP = (scope, out) -> Then.ON;
+    private static final Statement NO_OP = (scope, out) -> Flow.ON;
 
     Statement parseTemplate() {
         return body("", Set.of());
@@ -61,7 +61,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
     private static Statement text(MarkedText text) {
         return (scope, out) -> {
             out.add(text);
-            return Then.ON;
+            return Flow.ON;
         };
     }
 
@@ -75,8 +75,8 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
     private static Statement output(int line, Expression value) {
         return (scope, out) -> {
             scope.run().enterLine(line);
-            out.add(Written.text(scope.run(), value.evaluate(scope)));
-            return Then.ON;
+            out.add(PythonFormat.text(scope.run(), value.evaluate(scope)));
+            return Flow.ON;
         };
     }
 
@@ -93,19 +93,19 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
                     case "with" -> with(line);
                     case "print" -> output(line, expressions.tupleOrExpression());
                     case "filter" -> {
-                        Part part = new Part();
+                        CapturedBlock part = new CapturedBlock();
                         Expression filtered = expressions.postfix().filtered(part);
                         part.body = block(keyword);
                         yield output(line, filtered);
                     }
                     case "generation" -> {
                         // This tag marks assistant text for training in transformers. Here it only renders its body.
-                        Part part = new Part();
+                        CapturedBlock part = new CapturedBlock();
                         part.body = block(keyword);
                         yield output(line, part);
                     }
-                    case "break" -> (scope, out) -> Then.BEHIND_LOOP;
-                    case "continue" -> (scope, out) -> Then.NEXT_ROUND;
+                    case "break" -> (scope, out) -> Flow.BEHIND_LOOP;
+                    case "continue" -> (scope, out) -> Flow.NEXT_ROUND;
                     default -> throw new UnknownConstruct(line, "the statement {% " + keyword + " %}");
                 };
         cursor.expectTagEnd();
@@ -113,7 +113,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
     }
 
     /** An expression that evaluates to a block's rendered output. */
-    private static final class Part implements Expression {
+    private static final class CapturedBlock implements Expression {
         private Statement body;
 
         @Override
@@ -205,14 +205,14 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         if (cursor.acceptSymbol("=")) {
             value = expressions.tupleOrExpression();
         } else {
-            Part part = new Part();
+            CapturedBlock part = new CapturedBlock();
             value = cursor.acceptSymbol("|") ? expressions.postfix().filtered(part) : part;
             part.body = block("set");
         }
         return (scope, out) -> {
             scope.run().enterLine(line);
             target.set(scope, value.evaluate(scope));
-            return Then.ON;
+            return Flow.ON;
         };
     }
 
@@ -245,7 +245,7 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
         return (scope, out) -> {
             scope.run().enterLine(line);
             scope.set(name, macro.bind(scope));
-            return Then.ON;
+            return Flow.ON;
         };
     }
 
@@ -271,8 +271,8 @@ record StatementParser(Cursor cursor, ExpressionParser expressions) {
             scope.run().enterLine(line);
             Scope inner = scope.child();
             inner.set(" caller", caller.bind(scope));
-            out.add(Written.text(scope.run(), call.evaluate(inner)));
-            return Then.ON;
+            out.add(PythonFormat.text(scope.run(), call.evaluate(inner)));
+            return Flow.ON;
         };
     }
 }

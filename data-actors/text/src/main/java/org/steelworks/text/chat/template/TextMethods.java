@@ -9,7 +9,7 @@ import org.steelworks.text.PythonCharacters;
 import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.Callable;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Tuple;
 import org.steelworks.text.chat.template.value.Undefined;
@@ -18,7 +18,7 @@ import org.steelworks.text.chat.template.value.Values;
 /** Python's string methods. */
 final class TextMethods {
     private interface Method {
-        Object of(Run run, MarkedText text, Arguments arguments);
+        Object of(RenderContext run, MarkedText text, Arguments arguments);
     }
 
     /** The Python string methods that are not implemented. */
@@ -47,7 +47,7 @@ final class TextMethods {
             Map.entry("rsplit", (run, text, args) -> split(run, text, args, true)),
             Map.entry("splitlines", (run, text, args) -> {
                 Object[] values = args.of(run, "splitlines", "keepends");
-                return List.copyOf(Cut.lines(text, Values.isTrue(values[0])));
+                return List.copyOf(TextSplitting.lines(text, Values.isTrue(values[0])));
             }),
             Map.entry("partition", (run, text, args) -> partition(run, text, args, false)),
             Map.entry("rpartition", (run, text, args) -> partition(run, text, args, true)),
@@ -65,8 +65,7 @@ final class TextMethods {
                 Object[] values = args.of(run, "replace", "old", "new", "count");
                 return replace(run, text, values);
             }),
-            Map.entry(
-                    "join", (run, text, args) -> join(run, Values.list(run, args.of(run, "join", "list")[0]), text)),
+            Map.entry("join", (run, text, args) -> join(run, Values.list(run, args.of(run, "join", "list")[0]), text)),
             Map.entry("find", (run, text, args) -> find(text, singleArg(run, args), false)),
             Map.entry("rfind", (run, text, args) -> find(text, singleArg(run, args), true)),
             Map.entry("index", (run, text, args) -> requireFound(run, find(text, singleArg(run, args), false))),
@@ -75,12 +74,13 @@ final class TextMethods {
                 String part = singleArg(run, args).toString();
                 return part.isEmpty()
                         ? text.size() + 1L
-                        : Cut.split(text, part, Integer.MAX_VALUE).size() - 1L;
+                        : TextSplitting.split(text, part, Integer.MAX_VALUE).size() - 1L;
             }),
-            Map.entry("upper", (run, text, args) -> Letters.upper(run, requireNoArgs(run, text, args))),
-            Map.entry("lower", (run, text, args) -> Letters.lower(run, requireNoArgs(run, text, args))),
-            Map.entry("title", (run, text, args) -> Letters.title(run, requireNoArgs(run, text, args))),
-            Map.entry("capitalize", (run, text, args) -> Letters.capitalized(run, requireNoArgs(run, text, args))),
+            Map.entry("upper", (run, text, args) -> CaseConversion.upper(run, requireNoArgs(run, text, args))),
+            Map.entry("lower", (run, text, args) -> CaseConversion.lower(run, requireNoArgs(run, text, args))),
+            Map.entry("title", (run, text, args) -> CaseConversion.title(run, requireNoArgs(run, text, args))),
+            Map.entry(
+                    "capitalize", (run, text, args) -> CaseConversion.capitalized(run, requireNoArgs(run, text, args))),
             Map.entry("isupper", (run, text, args) -> {
                 String all = requireNoArgs(run, text, args).toString();
                 return all.codePoints().anyMatch(Character::isUpperCase)
@@ -92,15 +92,19 @@ final class TextMethods {
                         && all.codePoints().noneMatch(Character::isUpperCase);
             }),
             Map.entry("isalpha", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isLetter)),
-            Map.entry("isalnum", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isLetterOrDigit)),
+            Map.entry(
+                    "isalnum",
+                    (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isLetterOrDigit)),
             Map.entry("isdigit", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isDigit)),
             Map.entry("isdecimal", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isDigit)),
             Map.entry("isnumeric", (run, text, args) -> allMatch(requireNoArgs(run, text, args), Character::isDigit)),
-            Map.entry("isspace", (run, text, args) -> allMatch(requireNoArgs(run, text, args), PythonCharacters::isSpace)),
             Map.entry(
-                    "isascii",
-                    (run, text, args) ->
-                            requireNoArgs(run, text, args).toString().codePoints().allMatch(c -> c < 128)));
+                    "isspace",
+                    (run, text, args) -> allMatch(requireNoArgs(run, text, args), PythonCharacters::isSpace)),
+            Map.entry("isascii", (run, text, args) -> requireNoArgs(run, text, args)
+                    .toString()
+                    .codePoints()
+                    .allMatch(c -> c < 128)));
 
     private TextMethods() {}
 
@@ -120,12 +124,12 @@ final class TextMethods {
                 };
     }
 
-    private static MarkedText requireNoArgs(Run run, MarkedText text, Arguments args) {
+    private static MarkedText requireNoArgs(RenderContext run, MarkedText text, Arguments args) {
         args.of(run, "the method");
         return text;
     }
 
-    private static MarkedText singleArg(Run run, Arguments args) {
+    private static MarkedText singleArg(RenderContext run, Arguments args) {
         return Values.text(run, args.of(run, "the method", "text")[0]);
     }
 
@@ -137,13 +141,13 @@ final class TextMethods {
         return value != null && !(value instanceof Undefined);
     }
 
-    static MarkedText strip(Run run, MarkedText text, Arguments args, boolean left, boolean right) {
+    static MarkedText strip(RenderContext run, MarkedText text, Arguments args, boolean left, boolean right) {
         Object characters = args.of(run, "strip", "chars")[0];
-        return Cut.strip(
+        return TextSplitting.strip(
                 text, isGiven(characters) ? Values.text(run, characters).toString() : null, left, right);
     }
 
-    private static List<Object> split(Run run, MarkedText text, Arguments args, boolean fromRight) {
+    private static List<Object> split(RenderContext run, MarkedText text, Arguments args, boolean fromRight) {
         Object[] values = args.of(run, "split", "sep", "maxsplit");
         int maxCount = isGiven(values[1]) ? Values.toInt(run, values[1]) : -1;
         int maxSplits = maxCount < 0 ? Integer.MAX_VALUE : maxCount;
@@ -151,13 +155,15 @@ final class TextMethods {
             if (fromRight && maxCount >= 0) {
                 throw run.unsupported("a .rsplit() at white space with a number of cuts");
             }
-            return Cut.words(text, maxSplits);
+            return TextSplitting.words(text, maxSplits);
         }
         String separator = separator(run, values[0]);
-        return fromRight ? Cut.splitRight(text, separator, maxSplits) : Cut.split(text, separator, maxSplits);
+        return fromRight
+                ? TextSplitting.splitRight(text, separator, maxSplits)
+                : TextSplitting.split(text, separator, maxSplits);
     }
 
-    private static String separator(Run run, Object value) {
+    private static String separator(RenderContext run, Object value) {
         String separator = Values.text(run, value).toString();
         if (separator.isEmpty()) {
             throw run.failure("it splits a string at an empty separator");
@@ -165,10 +171,11 @@ final class TextMethods {
         return separator;
     }
 
-    private static Tuple partition(Run run, MarkedText text, Arguments args, boolean fromRight) {
+    private static Tuple partition(RenderContext run, MarkedText text, Arguments args, boolean fromRight) {
         MarkedText middle = singleArg(run, args);
         String separator = separator(run, middle);
-        List<Object> parts = fromRight ? Cut.splitRight(text, separator, 1) : Cut.split(text, separator, 1);
+        List<Object> parts =
+                fromRight ? TextSplitting.splitRight(text, separator, 1) : TextSplitting.split(text, separator, 1);
         MarkedText empty = MarkedText.of("");
         if (parts.size() == 2) {
             int at = ((MarkedText) parts.get(0)).length();
@@ -177,7 +184,7 @@ final class TextMethods {
         return new Tuple(fromRight ? List.of(empty, empty, text) : List.of(text, empty, empty));
     }
 
-    private static boolean hasAffix(Run run, MarkedText text, Arguments args, boolean atStart) {
+    private static boolean hasAffix(RenderContext run, MarkedText text, Arguments args, boolean atStart) {
         Object part = args.of(run, "the method", "text")[0];
         List<?> parts = part instanceof Tuple tuple ? tuple : Collections.singletonList(part);
         return parts.stream()
@@ -187,17 +194,17 @@ final class TextMethods {
                         : text.toString().endsWith(affix));
     }
 
-    static MarkedText replace(Run run, MarkedText text, Object... values) {
+    static MarkedText replace(RenderContext run, MarkedText text, Object... values) {
         String old = Values.text(run, values[0]).toString();
         MarkedText replacement = Values.text(run, values[1]);
         int maxCount = isGiven(values[2]) ? Values.toInt(run, values[2]) : -1;
         if (old.isEmpty()) {
             throw run.unsupported("a replacement of an empty text");
         }
-        return join(run, Cut.split(text, old, maxCount < 0 ? Integer.MAX_VALUE : maxCount), replacement);
+        return join(run, TextSplitting.split(text, old, maxCount < 0 ? Integer.MAX_VALUE : maxCount), replacement);
     }
 
-    static MarkedText join(Run run, List<?> parts, MarkedText delimiter) {
+    static MarkedText join(RenderContext run, List<?> parts, MarkedText delimiter) {
         TextBuilder out = new TextBuilder(run);
         for (int i = 0; i < parts.size(); i++) {
             if (i > 0) {
@@ -214,7 +221,7 @@ final class TextMethods {
         return at < 0 ? -1 : all.codePointCount(0, at);
     }
 
-    private static long requireFound(Run run, long index) {
+    private static long requireFound(RenderContext run, long index) {
         if (index < 0) {
             throw run.failure("it asks for the index of a substring that is not in the string");
         }

@@ -3,13 +3,13 @@ package org.steelworks.text.chat.template;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.RenderContext;
 
 /** Formats the current time with Python's {@code strftime} directives. */
 final class TimeText {
     private TimeText() {}
 
-    static MarkedText of(Run run, String format) {
+    static MarkedText of(RenderContext run, String format) {
         StringBuilder text = new StringBuilder();
         for (int at = 0; at < format.length(); at++) {
             char c = format.charAt(at);
@@ -24,7 +24,7 @@ final class TimeText {
         return MarkedText.of(text.toString());
     }
 
-    private static String directive(Run run, char code, boolean unpadded) {
+    private static String directive(RenderContext run, char code, boolean unpadded) {
         String pattern =
                 switch (code) {
                     case 'a' -> "EEE";

@@ -12,7 +12,7 @@ public record Arguments(List<Object> positional, Map<String, Object> named) {
     public static final Arguments NONE = new Arguments(List.of(), Map.of());
 
     /** Binds the arguments to a function's parameters. Missing ones are {@link Undefined#ARGUMENT}. */
-    public Object[] of(Run run, String function, String... parameters) {
+    public Object[] of(RenderContext run, String function, String... parameters) {
         Object[] values = new Object[parameters.length];
         Arrays.fill(values, Undefined.ARGUMENT);
         if (positional.size() > parameters.length) {

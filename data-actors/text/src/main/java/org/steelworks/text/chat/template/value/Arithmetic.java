@@ -8,7 +8,7 @@ import java.util.List;
 public final class Arithmetic {
     private Arithmetic() {}
 
-    public static Object of(Run run, String operator, Object left, Object right) {
+    public static Object of(RenderContext run, String operator, Object left, Object right) {
         if (left instanceof Undefined || right instanceof Undefined) {
             throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).reason());
         }
@@ -39,7 +39,7 @@ public final class Arithmetic {
         throw run.failure("it computes " + Values.type(left) + " " + operator + " " + Values.type(right));
     }
 
-    private static Object repeated(Run run, Object value, long times) {
+    private static Object repeated(RenderContext run, Object value, long times) {
         if (value instanceof MarkedText text) {
             TextBuilder out = new TextBuilder(run);
             for (long i = 0; i < times; i++) {
@@ -59,7 +59,7 @@ public final class Arithmetic {
         return all;
     }
 
-    private static Object numbers(Run run, String operator, Object left, Object right) {
+    private static Object numbers(RenderContext run, String operator, Object left, Object right) {
         try {
             if (operator.equals("/") || !isInteger(left) || !isInteger(right)) {
                 return decimals(run, operator, toDouble(left), toDouble(right));
@@ -80,7 +80,7 @@ public final class Arithmetic {
         }
     }
 
-    private static double decimals(Run run, String operator, double a, double b) {
+    private static double decimals(RenderContext run, String operator, double a, double b) {
         if (b == 0 && "//%".contains(operator)) {
             throw new ArithmeticException();
         }

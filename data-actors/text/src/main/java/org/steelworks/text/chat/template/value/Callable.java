@@ -2,5 +2,5 @@ package org.steelworks.text.chat.template.value;
 
 /** A function, method or macro. */
 public interface Callable {
-    Object call(Run run, Arguments arguments);
+    Object call(RenderContext run, Arguments arguments);
 }

@@ -2,11 +2,11 @@ package org.steelworks.text.chat.template.value;
 
 /** Builds a {@link MarkedText}. Each character is charged to the step budget, which bounds memory use. */
 public final class TextBuilder {
-    private final Run run;
+    private final RenderContext run;
     private final StringBuilder text = new StringBuilder();
     private final StringBuilder marks = new StringBuilder();
 
-    public TextBuilder(Run run) {
+    public TextBuilder(RenderContext run) {
         this.run = run;
     }
 

@@ -33,7 +33,7 @@ public final class Values {
     }
 
     /** The elements that iterating over a value yields, or null if it is not iterable. */
-    static List<?> elements(Run run, Object value) {
+    static List<?> elements(RenderContext run, Object value) {
         if (value instanceof List<?> list) {
             return list;
         }
@@ -50,7 +50,7 @@ public final class Values {
         return null;
     }
 
-    public static List<?> list(Run run, Object value) {
+    public static List<?> list(RenderContext run, Object value) {
         List<?> elements = elements(run, value);
         if (elements == null) {
             throw run.failure("it takes " + type(value) + " for a list");
@@ -59,7 +59,7 @@ public final class Values {
         return elements;
     }
 
-    public static MarkedText text(Run run, Object value) {
+    public static MarkedText text(RenderContext run, Object value) {
         if (value instanceof MarkedText text) {
             return text;
         }
@@ -67,7 +67,7 @@ public final class Values {
     }
 
     /** Converts an integer or boolean to an int, clamped to the int range. */
-    public static int toInt(Run run, Object value) {
+    public static int toInt(RenderContext run, Object value) {
         if (value instanceof Boolean flag) {
             return flag ? 1 : 0;
         }
@@ -77,7 +77,7 @@ public final class Values {
         throw typeError(run, value, "a whole number");
     }
 
-    private static RefusedConversation typeError(Run run, Object value, String expected) {
+    private static RefusedConversation typeError(RenderContext run, Object value, String expected) {
         return run.failure(
                 value instanceof Undefined missing
                         ? missing.reason()

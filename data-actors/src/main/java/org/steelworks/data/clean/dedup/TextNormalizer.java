@@ -1,0 +1,44 @@
+package org.steelworks.data.clean.dedup;
+
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import org.steelworks.text.PythonText;
+
+/** Normalizes a text before its signature is computed. Equal instances normalize identically. */
+public final class TextNormalizer {
+    private final boolean lowercase;
+    private final Pattern ignored;
+
+    /**
+     * @param lowercase whether to ignore case
+     * @param ignorePattern a regular expression whose matches are deleted, or empty for none
+     */
+    public TextNormalizer(boolean lowercase, String ignorePattern) {
+        this.lowercase = lowercase;
+        try {
+            ignored = Pattern.compile(ignorePattern);
+        } catch (PatternSyntaxException e) {
+            throw new IllegalArgumentException("ignore_pattern \"" + ignorePattern
+                    + "\" is not a valid regular expression: " + e.getDescription() + " at index " + e.getIndex());
+        }
+    }
+
+    String normalize(String text) {
+        String normalized = lowercase ? PythonText.lower(text) : text;
+        return ignored.pattern().isEmpty()
+                ? normalized
+                : ignored.matcher(normalized).replaceAll("");
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof TextNormalizer comparison
+                && comparison.lowercase == lowercase
+                && comparison.ignored.pattern().equals(ignored.pattern());
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * ignored.pattern().hashCode() + Boolean.hashCode(lowercase);
+    }
+}

@@ -1,0 +1,27 @@
+package org.steelworks.data.feed;
+
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
+import org.steelworks.core.digest.Sha256;
+
+/** Limits a thread's read rate. Call it with the size of each read. */
+final class ReadThrottle implements LongConsumer {
+    private final long bytesPerSecond;
+    private long dueNs = System.nanoTime();
+
+    ReadThrottle(long bytesPerSecond) {
+        this.bytesPerSecond = bytesPerSecond;
+    }
+
+    @Override
+    public void accept(long bytes) {
+        // a tiny shard costs a seek too, and time lost to a busy disk is not made up
+        dueNs += Math.max(bytes, Sha256.BUFFER) * 1_000_000_000L / bytesPerSecond;
+        long now = System.nanoTime();
+        if (dueNs - now > 0) {
+            LockSupport.parkNanos(dueNs - now);
+        } else {
+            dueNs = now;
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package org.steelworks.data.finetune.example;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatMlRule;
+import org.steelworks.text.chat.ChatRenderer;
+import org.steelworks.text.chat.ChatTemplate;
+import org.steelworks.text.chat.ModelTemplate;
+import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.chat.template.value.UnknownConstruct;
+import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.InvalidTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** Finds the chat format that a recipe names, and refuses one whose special tokens the tokenizer lacks. */
+final class ChatEncoders {
+    /** How special tokens are usually spelled. The role lines of Zephyr and TinyLlama look the same, but are plain text. */
+    private static final Pattern SPECIAL = Pattern.compile("(?!<\\|(?:system|user|assistant)\\|>\n)<\\|[^|<>\\s]+\\|>");
+
+    private static final Talk PROBE_CONVERSATION = new Talk(
+            List.of(new ChatMessage("user", "One?"), new ChatMessage("assistant", "Two.")), null, Talk.Form.ROLES);
+
+    private ChatEncoders() {}
+
+    /** @throws InvalidTokenizer if the template and the tokenizer are incompatible */
+    static ChatEncoder of(RowsRequest request, Tokenizer tokenizer) throws IOException {
+        String name = request.examples().template();
+        boolean parseSpecialTokens = request.examples().specialInText().equals("token");
+        ChatTemplateText text = request.template();
+        try {
+            ModelTemplate template = ModelTemplate.of(text.text(), text.tokens());
+            Optional<ChatTemplate> known =
+                    name.startsWith(ExamplesSpec.QWEN) ? ChatMlRule.decide(template) : Optional.empty();
+            if (known.isEmpty()) {
+                return templateCoder(tokenizer, text, template, parseSpecialTokens, false);
+            }
+            ChatEncoder pieces = chatMl(tokenizer, name, known.get(), parseSpecialTokens);
+            // SentencePiece tokenizers put a space before each piece that is encoded alone
+            int[] whole = tokenizer.encode(known.get().render(PROBE_CONVERSATION.messages()));
+            List<EncodedTurn> turns = pieces.conversation(PROBE_CONVERSATION, List.of(true), false, Integer.MAX_VALUE)
+                    .samples()
+                    .get(0);
+            return name.equals("qwen-2024") || Arrays.equals(EncodedTurn.joined(turns), whole)
+                    ? pieces
+                    : templateCoder(tokenizer, text, template, parseSpecialTokens, true);
+        } catch (UnknownConstruct e) {
+            throw new InvalidTokenizer(text.where() + ": this chat template cannot be run, for " + e.getMessage()
+                    + ", which is not known; set data.template to plain");
+        }
+    }
+
+    private static ChatEncoder chatMl(Tokenizer tokenizer, String name, ChatTemplate format, boolean parseSpecialTokens)
+            throws InvalidTokenizer {
+        for (String token : List.of(ChatTemplate.START, ChatTemplate.END)) {
+            require(tokenizer, token, "data.template " + name);
+        }
+        Set<String> special = new HashSet<>(tokenizer.special().byText().keySet());
+        special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
+        return new ChatMlEncoder(
+                tokenizer,
+                new MessageText(tokenizer, special, parseSpecialTokens),
+                format.system(),
+                !name.equals("qwen-2024"));
+    }
+
+    private static ChatEncoder templateCoder(
+            Tokenizer tokenizer,
+            ChatTemplateText text,
+            ModelTemplate template,
+            boolean parseSpecialTokens,
+            boolean isQwen)
+            throws InvalidTokenizer {
+        ChatRenderer renderer = tokenizer.renderer(template);
+        try {
+            Matcher specialTokens =
+                    SPECIAL.matcher(template.write(PROBE_CONVERSATION.messages(), true, ModelTemplate.FIXED_DATE)
+                            .toString());
+            while (specialTokens.find()) {
+                require(tokenizer, specialTokens.group(), text.where());
+            }
+        } catch (RefusedConversation e) {
+            throw new InvalidTokenizer(text.where() + ": this chat template rejects a question with its answer ("
+                    + e.getMessage() + "); set data.template to plain");
+        }
+        if (renderer.endToken().isEmpty()) {
+            throw new InvalidTokenizer(text.where()
+                    + ": this chat template writes no special token after an answer, so no model could learn to end"
+                    + " one; set data.template to plain");
+        }
+        return new TemplateEncoder(tokenizer, renderer, parseSpecialTokens, isQwen);
+    }
+
+    private static void require(Tokenizer tokenizer, String token, String requiredBy) throws InvalidTokenizer {
+        if (tokenizer.encode(token).length != 1) {
+            throw new InvalidTokenizer(tokenizer + " has no token " + token + ", which " + requiredBy
+                    + " needs; name a tokenizer that has it with model.tokenizer, or set data.template to plain");
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package org.steelworks.text.chat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.LocalDateTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.text.chat.template.JinjaTemplate;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.chat.template.value.UnknownConstruct;
+
+/**
+ * A model's Jinja chat template, rendered with the same variables as in transformers. Immutable and thread-safe.
+ *
+ * @param tokens the special tokens by variable name, such as {@code bos_token}
+ */
+public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
+
+    /** The fixed date for probes and training, so that samples do not depend on the current day. */
+    public static final LocalDateTime FIXED_DATE = LocalDateTime.of(2000, 1, 1, 0, 0);
+
+    private static final ChatMessage USER = new ChatMessage("user", "One?");
+    private static final ChatMessage ASSISTANT = new ChatMessage("assistant", "Two.");
+
+    public ModelTemplate {
+        tokens = Map.copyOf(tokens);
+    }
+
+    /**
+     * Parses a template and renders test conversations, so that unsupported features are found at load time.
+     *
+     * @throws UnknownConstruct if the template uses an unsupported Jinja feature
+     */
+    public static ModelTemplate of(String template, Map<String, String> tokens) {
+        ModelTemplate parsed = new ModelTemplate(JinjaTemplate.of(template), tokens);
+        for (List<ChatMessage> conversation : List.of(
+                List.of(USER), List.of(new ChatMessage("system", "Be brief."), USER), List.of(USER, ASSISTANT, USER))) {
+            try {
+                parsed.write(conversation, true, FIXED_DATE);
+            } catch (RefusedConversation e) {
+                // A template may reject system messages, for example. That is reported when a request contains one.
+            }
+        }
+        return parsed;
+    }
+
+    /**
+     * Renders a conversation in the model's format.
+     *
+     * @param addGenerationPrompt whether to add the generation prompt
+     * @param now the current time, for templates that print the date
+     * @throws RefusedConversation if the template rejects the conversation
+     */
+    public MarkedText write(List<ChatMessage> conversation, boolean addGenerationPrompt, LocalDateTime now) {
+        return write(new ChatRequest(conversation), addGenerationPrompt, now);
+    }
+
+    /**
+     * Renders a conversation with tools and options. All their strings, including object keys, are marked as message
+     * text.
+     */
+    public MarkedText write(ChatRequest request, boolean addGenerationPrompt, LocalDateTime now) {
+        List<Map<String, Object>> messages = new ArrayList<>();
+        for (ChatMessage message : request.messages()) {
+            messages.add(TemplateValues.message(message, messages.size()));
+        }
+        Map<String, Object> values = new HashMap<>();
+        request.options().forEach((name, value) -> values.put(name, TemplateValues.json(value, MarkedText.MESSAGE)));
+        values.putAll(tokens);
+        values.put("messages", messages);
+        values.put("add_generation_prompt", addGenerationPrompt);
+        values.put("tools", TemplateValues.json(request.tools(), MessagePart.TOOLS));
+        values.put("documents", null);
+        return program.render(values, now);
+    }
+
+    /** Whether an option changes the prompt of a simple question. */
+    public boolean reactsTo(Map<String, JsonNode> options) {
+        return !options.isEmpty()
+                && !write(new ChatRequest(List.of(USER), null, options), true, FIXED_DATE)
+                        .equals(write(List.of(USER), true, FIXED_DATE));
+    }
+
+    /** The generation prompt that the template appends, or empty if it rejects the probe question. */
+    public String beforeAnswer() {
+        try {
+            String withoutPrompt = write(List.of(USER), false, FIXED_DATE).toString();
+            String prompt = write(List.of(USER), true, FIXED_DATE).toString();
+            return prompt.startsWith(withoutPrompt) ? prompt.substring(withoutPrompt.length()) : "";
+        } catch (RefusedConversation e) {
+            return "";
+        }
+    }
+
+    /** The text that the template writes after an answer, or empty if it rejects the probe conversation. */
+    public String afterAnswer() {
+        try {
+            MarkedText rendered = write(List.of(USER, ASSISTANT), false, FIXED_DATE);
+            return rendered.toString().substring(rendered.endOfMessages());
+        } catch (RefusedConversation e) {
+            return "";
+        }
+    }
+}

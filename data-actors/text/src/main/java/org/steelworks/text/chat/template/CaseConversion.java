@@ -1,0 +1,65 @@
+package org.steelworks.text.chat.template;
+
+import java.util.Locale;
+import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.RenderContext;
+import org.steelworks.text.chat.template.value.TextBuilder;
+
+/** Case conversions that preserve a text's marks. */
+final class CaseConversion {
+    private CaseConversion() {}
+
+    static MarkedText upper(RenderContext run, MarkedText text) {
+        return mapString(run, text, all -> all.toUpperCase(Locale.ROOT));
+    }
+
+    static MarkedText lower(RenderContext run, MarkedText text) {
+        return mapString(run, text, all -> all.toLowerCase(Locale.ROOT));
+    }
+
+    /**
+     * Converts the whole string at once, because case mapping can depend on context. Falls back to single code points
+     * if the length changes.
+     */
+    private static MarkedText mapString(RenderContext run, MarkedText text, UnaryOperator<String> mapping) {
+        run.spend(text.length());
+        String changed = mapping.apply(text.toString());
+        return changed.length() == text.length()
+                ? new MarkedText(changed, text.marks())
+                : mapCodePoints(run, text, c -> mapping.apply(Character.toString(c)));
+    }
+
+    private static MarkedText mapCodePoints(RenderContext run, MarkedText text, IntFunction<String> mapping) {
+        TextBuilder out = new TextBuilder(run);
+        String all = text.toString();
+        for (int at = 0; at < all.length(); ) {
+            int c = all.codePointAt(at);
+            out.add(mapping.apply(c), text, at);
+            at += Character.charCount(c);
+        }
+        return out.build();
+    }
+
+    static MarkedText capitalized(RenderContext run, MarkedText text) {
+        if (text.length() == 0) {
+            return text;
+        }
+        int second = text.offsetOf(1);
+        return new TextBuilder(run)
+                .add(mapCodePoints(run, text.substring(0, second), c -> Character.toString(Character.toTitleCase(c))))
+                .add(lower(run, text.substring(second, text.length())))
+                .build();
+    }
+
+    /** Capitalizes each letter that does not follow a cased letter, and lowercases the rest. */
+    static MarkedText title(RenderContext run, MarkedText text) {
+        boolean[] inWord = {false};
+        return mapCodePoints(run, text, c -> {
+            int changed = inWord[0] ? Character.toLowerCase(c) : Character.toTitleCase(c);
+            inWord[0] = Character.isUpperCase(c) || Character.isLowerCase(c) || Character.isTitleCase(c);
+            return Character.toString(changed);
+        });
+    }
+}

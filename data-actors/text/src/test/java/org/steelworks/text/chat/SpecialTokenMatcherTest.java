@@ -1,0 +1,49 @@
+package org.steelworks.text.chat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.steelworks.text.chat.SpecialTokenMatcher.Piece;
+import org.steelworks.text.chat.template.value.MarkedText;
+
+class SpecialTokenMatcherTest {
+    private final SpecialTokenMatcher tokens = new SpecialTokenMatcher(Set.of("<s>", "<s>>", "[end]"));
+
+    @Test
+    void shouldNotSplitIfNoMessageContainsAToken() {
+        assertThat(split("<s>", "+a <s", "[end]", "+b", "<s>>")).containsExactly(new Piece(false, "<s>a <s[end]b<s>>"));
+        assertThat(split()).isEmpty();
+    }
+
+    @Test
+    void shouldMarkSpanWithInjectedTokenAsLiteral() {
+        assertThat(split("<s>x<s>>u", "+a[end]b", "v[end]", "+c", "<s>"))
+                .containsExactly(
+                        new Piece(false, "<s>x<s>>"), new Piece(true, "ua[end]bv"), new Piece(false, "[end]c<s>"));
+        assertThat(split("+<s>", "[end]", "+<s>>"))
+                .containsExactly(new Piece(true, "<s>"), new Piece(false, "[end]"), new Piece(true, "<s>>"));
+    }
+
+    @Test
+    void shouldFindNoTokenThatAMessageCompletes() {
+        assertThat(split("<", "+s>", "a")).containsExactly(new Piece(true, "<s>a"));
+        assertThat(split("+<s>", ">[end]")).containsExactly(new Piece(true, "<s>>"), new Piece(false, "[end]"));
+        assertThat(split("+[en", "[end]")).containsExactly(new Piece(false, "[en[end]"));
+    }
+
+    @Test
+    void shouldFindTheTokenThatATextBeginsWith() {
+        assertThat(tokens.first(" \n<s>>a")).isEqualTo("<s>>");
+        assertThat(tokens.first("a<s>")).isEmpty();
+        assertThat(new SpecialTokenMatcher(Set.of()).first("<s>")).isEmpty();
+    }
+
+    /** A leading + marks an argument as message text. */
+    private List<Piece> split(String... texts) {
+        return tokens.split(MarkedText.joined(List.of(texts).stream()
+                .map(text -> text.startsWith("+") ? MarkedText.ofMessage(text.substring(1)) : MarkedText.of(text))
+                .toList()));
+    }
+}

@@ -1,0 +1,66 @@
+package org.steelworks.eval.inference;
+
+import java.util.Optional;
+import org.steelworks.gpu.model.CudaSupportRule;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.plan.InferenceFit;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+
+/** How a model divides the GPU memory that was free when it was loaded. Pure. */
+public final class GpuMemoryPlan {
+    /** A model is loaded only if a sequence of this length also fits. */
+    private static final int MIN_POSITIONS = 64;
+
+    /** The prefix cache gets the KV cache memory divided by this number. */
+    private static final int PREFIX_DIVISOR = 3;
+
+    private final String name;
+    private final ModelSize size;
+    private final GpuBudget gpu;
+    private final InferenceFit oneRow;
+
+    private GpuMemoryPlan(String name, ModelSize size, GpuBudget gpu) {
+        this.name = name;
+        this.size = size;
+        this.gpu = gpu;
+        this.oneRow = size.onGpu(1);
+    }
+
+    /** @throws DeviceMissingException when the GPU cannot compute the model, or cannot hold it */
+    static GpuMemoryPlan require(String name, ModelSize size, GpuBudget gpu) {
+        refusal(name, size, gpu, 1, MIN_POSITIONS).ifPresent(reason -> {
+            throw new DeviceMissingException(reason);
+        });
+        return new GpuMemoryPlan(name, size, gpu);
+    }
+
+    /**
+     * Returns the reason and remedy if the GPU cannot run the model with a sequence of the given length, or empty if it
+     * can.
+     */
+    public static Optional<String> refusal(String name, ModelSize size, GpuBudget gpu, int rows, int positions) {
+        return CudaSupportRule.refusal(
+                        size.spec().attention().headSize(), size.device().precision(), gpu.capability())
+                .or(() -> size.onGpu(rows)
+                        .refusal(gpu, positions)
+                        .map(requirement -> "the model " + name + " " + requirement));
+    }
+
+    long prefixBytes() {
+        return oneRow.cacheBudget(gpu.usableBytes()) / PREFIX_DIVISOR;
+    }
+
+    /** The bytes left for the KV caches of active sequences when the prefix cache is full. */
+    long activeBytes(int rows) {
+        InferenceFit fit = rows == 1 ? oneRow : size.onGpu(rows);
+        return Math.max(0, fit.cacheBudget(gpu.usableBytes()) - prefixBytes());
+    }
+
+    /** @throws DeviceMissingException when a sequence cannot fit even alone */
+    void requireSequence(int positions) {
+        oneRow.sequenceRefusal(gpu, positions).ifPresent(requirement -> {
+            throw new DeviceMissingException(
+                    "with a sequence of " + positions + " tokens, the model " + name + " " + requirement);
+        });
+    }
+}

@@ -1,0 +1,225 @@
+package org.steelworks.eval.run;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.steelworks.eval.inference.AnswerBudget;
+import org.steelworks.eval.inference.ChatPrompt;
+import org.steelworks.eval.inference.GenerationQueue;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.eval.score.SampleMean;
+import org.steelworks.eval.score.TaskScore;
+import org.steelworks.eval.task.MinTruncation;
+import org.steelworks.eval.task.answer.FinalAnswer;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** Generates free-form answers to chat prompts with greedy decoding, and records them in sample lines. */
+final class ChatAnswers {
+    private static final String ACCURACY = "acc";
+    private static final String NO_ANSWER = "no_answer";
+    static final String CUT_OFF = "cut_off";
+    private static final String STARTS_IN_REASONING = "starts_in_reasoning";
+
+    private static final ChatMessage SYSTEM = new ChatMessage("system", "You are a helpful assistant.");
+    /**
+     * Prompts are truncated to leave the answer the context length divided by this number, or its token limit if that
+     * is smaller.
+     */
+    private static final int ANSWER_SPACE_DIVISOR = 4;
+
+    /**
+     * A tokenized chat prompt.
+     *
+     * @param text the user message
+     * @param cut the number of characters removed from the start of the question to fit the context length
+     * @param opensReasoning whether the prompt ends inside a reasoning block
+     */
+    record Question(String text, int cut, int[] ids, boolean opensReasoning) {
+        static Question of(ChatPrompt chat, List<ChatMessage> messages, int cut) {
+            ChatRequest request = new ChatRequest(messages);
+            return new Question(
+                    messages.get(messages.size() - 1).text(), cut, chat.ids(request), chat.opensReasoning(request));
+        }
+
+        /** The exact prompt tokens, for the task's settings. */
+        ArrayNode promptIds() {
+            return SampleLine.ids(ids);
+        }
+    }
+
+    private final LanguageModel model;
+    private final TextGenerator generator;
+    private final int maxAnswerTokens;
+
+    /** @param maxAnswerTokens the maximum number of answer tokens, excluding reasoning */
+    ChatAnswers(LanguageModel model, int maxAnswerTokens) {
+        this.model = model;
+        this.generator = new TextGenerator(model);
+        this.maxAnswerTokens = maxAnswerTokens;
+    }
+
+    /**
+     * Builds and tokenizes a question's prompt.
+     *
+     * @param questionText the question text, which is truncated at the start if it is too long
+     * @param toUserMessage converts the question text to the user message
+     */
+    Question question(String questionText, UnaryOperator<String> toUserMessage) throws IOException {
+        int maxPositions = model.spec().maxPositions();
+        int maxPromptTokens = maxPositions - Math.min(maxAnswerTokens, maxPositions / ANSWER_SPACE_DIVISOR);
+        Question untruncated = question(questionText, 0, toUserMessage);
+        if (untruncated.ids.length <= maxPromptTokens) {
+            return untruncated;
+        }
+        int characters = questionText.codePointCount(0, questionText.length());
+        Question cut = question(
+                questionText,
+                MinTruncation.of(
+                        characters,
+                        removed -> question(questionText, removed, toUserMessage).ids.length <= maxPromptTokens),
+                toUserMessage);
+        if (cut.ids.length > maxPositions - 1) {
+            throw new IOException("the model " + model.name() + " accepts " + maxPositions
+                    + " tokens because of its " + model.spec().maxPositionsKey()
+                    + ", but the prompt without the question already has "
+                    + cut.ids.length + ": use a model with a longer context");
+        }
+        return cut;
+    }
+
+    private Question question(String questionText, int cut, UnaryOperator<String> toUserMessage) throws IOException {
+        String text = toUserMessage.apply(questionText.substring(questionText.offsetByCodePoints(0, cut)));
+        return Question.of(model.chat(), conversation(model, text), cut);
+    }
+
+    /**
+     * Builds the conversation. A model fine-tuned with Steelworks gets its training system message, and any other gets
+     * Steel-LLM's.
+     */
+    static List<ChatMessage> conversation(LanguageModel model, String question) {
+        ChatMessage user = new ChatMessage("user", question);
+        return model.isFineTuned() ? List.of(user) : List.of(SYSTEM, user);
+    }
+
+    /** Queues a question. {@code sink} gets the line once the answer and its settings are in it. */
+    void enqueue(Question question, ObjectNode line, GenerationQueue queue, SampleSink sink) throws IOException {
+        // A KV cache may be allocated in advance, so room for reasoning is added only once reasoning has started.
+        generate(question, question.opensReasoning, line, queue, sink);
+    }
+
+    private void generate(
+            Question question, boolean allowReasoning, ObjectNode line, GenerationQueue queue, SampleSink sink)
+            throws IOException {
+        Tokenizer tokenizer = model.tokenizer();
+        int reasoningTokens = allowReasoning ? AnswerBudget.MAX_REASONING_TOKENS : 0;
+        Supplier<AnswerBudget> budgets =
+                () -> new AnswerBudget(tokenizer, question.opensReasoning, reasoningTokens, maxAnswerTokens);
+        AnswerBudget budget = budgets.get();
+        TextGenerator.Settings settings =
+                new TextGenerator.Settings(budget.total(), Sampling.GREEDY, generator.chatStops());
+        queue.add(question.ids, settings, budgets::get, completion -> {
+            completion.tokens().forEach(budget::onToken);
+            if (budget.hasReasoning() && !allowReasoning) {
+                generate(question, true, line, queue, sink);
+            } else {
+                putResponse(question, settings, completion.ids(), line);
+                sink.accept(line);
+            }
+        });
+    }
+
+    private void putResponse(Question question, TextGenerator.Settings settings, int[] ids, ObjectNode line)
+            throws IOException {
+        ObjectNode arguments = line.putObject("arguments").putObject("gen_args_0");
+        arguments.put("arg_0", question.text);
+        arguments
+                .putObject("arg_1")
+                .put("max_gen_toks", settings.maxNewTokens())
+                .put("do_sample", false);
+        line.putArray("resps").addArray().add(generator.text(ids));
+        if (question.opensReasoning) {
+            line.put(STARTS_IN_REASONING, true);
+        }
+        line.put("question_cut", question.cut);
+        line.put(CUT_OFF, ids.length > 0 && settings.stopIds().contains(ids[ids.length - 1]) ? 0.0 : 1.0);
+    }
+
+    /**
+     * Adds a verdict to a sample line.
+     *
+     * @param rule the rule that extracted the answer
+     * @param found whether an answer was extracted
+     */
+    static void putVerdict(ObjectNode line, String answer, String rule, boolean found, boolean correct) {
+        line.putArray("filtered_resps").add(answer);
+        line.put("filter", "none");
+        line.putArray("metrics").add(ACCURACY);
+        line.put("prediction", answer).put("rule", rule);
+        line.put(NO_ANSWER, found ? 0.0 : 1.0);
+        line.put(ACCURACY, correct ? 1.0 : 0.0);
+    }
+
+    /** Removes the accuracy from a line whose question has no public reference answer. */
+    static void removeVerdict(ObjectNode line) {
+        line.remove(ACCURACY);
+        line.putArray("metrics");
+    }
+
+    /**
+     * Computes the fractions of responses that had no answer or were cut off. Adds the accuracy and its standard error
+     * if reference answers exist.
+     */
+    private static Map<String, Double> metrics(List<ObjectNode> samples) {
+        Map<String, Double> metrics = new LinkedHashMap<>();
+        if (samples.get(0).has(ACCURACY)) {
+            SampleMean accuracy = SampleLine.mean(samples, ACCURACY);
+            metrics.put(ACCURACY, accuracy.mean());
+            metrics.put(ACCURACY + "_stderr", accuracy.standardError());
+        }
+        metrics.put(NO_ANSWER, SampleLine.mean(samples, NO_ANSWER).mean());
+        metrics.put(CUT_OFF, SampleLine.mean(samples, CUT_OFF).mean());
+        return metrics;
+    }
+
+    /** Returns the generated text from a line filled in by {@link #enqueue}. */
+    static String response(ObjectNode line) {
+        return line.path("resps").path(0).path(0).asText();
+    }
+
+    /** The response without its reasoning. */
+    static String answer(ObjectNode line) {
+        return FinalAnswer.of(FinalAnswer.withOpeningTag(
+                response(line), line.path(STARTS_IN_REASONING).asBoolean()));
+    }
+
+    static TaskScore score(String name, String alias, List<ObjectNode> lines, long available, int fewShot) {
+        Map<String, Boolean> higherIsBetter = Map.of(ACCURACY, true, NO_ANSWER, false, CUT_OFF, false);
+        return new TaskScore(name, alias, metrics(lines), higherIsBetter, lines.size(), available, fewShot);
+    }
+
+    /**
+     * Builds the settings of a chat task for the results file.
+     *
+     * @param first the first question
+     */
+    static ObjectNode settings(String name, String split, int fewShot, Question first) {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("task", name)
+                .put("output_type", "generate_until")
+                .put("style", "original")
+                .put("split", split)
+                .put("num_fewshot", fewShot)
+                .set("first_prompt_ids", first.promptIds());
+    }
+}

@@ -1,0 +1,121 @@
+package org.steelworks.eval.run;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.eval.inference.GenerationQueue;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.score.TaskScore;
+import org.steelworks.eval.source.ChoiceDataset;
+import org.steelworks.eval.task.ChoiceBenchmark;
+import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.answer.ChoiceItem;
+import org.steelworks.eval.task.answer.ExtractedAnswer;
+
+/**
+ * Evaluates one subject of a multiple-choice benchmark in chat mode. The answer letter is extracted from the generated
+ * text.
+ */
+final class ChatChoiceRun implements TaskRun {
+    private record Sample(ChoiceItem item, ChatAnswers.Question question) {}
+
+    private final BenchmarkSubject part;
+    private final boolean chainOfThought;
+    private final ChatAnswers answers;
+    private final long available;
+    private final List<Sample> samples;
+
+    private ChatChoiceRun(
+            BenchmarkSubject part, boolean chainOfThought, ChatAnswers answers, long available, List<Sample> samples) {
+        this.part = part;
+        this.chainOfThought = chainOfThought;
+        this.answers = answers;
+        this.available = available;
+        this.samples = samples;
+    }
+
+    /** Reads a subject and builds all its prompts. */
+    static ChatChoiceRun open(
+            ChoiceDataset folder, String subject, LanguageModel model, EvalSpec spec, PromptMappers mappers)
+            throws IOException {
+        ChoiceBenchmark benchmark = folder.benchmark();
+        boolean chainOfThought = spec.promptOptions().reasoned() && benchmark == ChoiceBenchmark.CEVAL;
+        ChatAnswers answers = new ChatAnswers(model, benchmark.maxAnswerTokens());
+        List<ChoiceItem> items = folder.subjects().get(subject).questions();
+        List<Sample> samples = new ArrayList<>();
+        for (ChoiceItem item : items.subList(0, (int) Math.min(spec.limit(), items.size()))) {
+            samples.add(new Sample(
+                    item,
+                    answers.question(
+                            item.question(),
+                            questionText -> mappers.map(benchmark.question(
+                                    new ChoiceItem(item.source(), questionText, item.options(), item.answer()),
+                                    chainOfThought)))));
+        }
+        String group = benchmark.key()
+                + (chainOfThought ? "_chat_reasoned" : "_chat")
+                + (folder.split().equals(benchmark.split()) ? "" : "_" + folder.split());
+        BenchmarkSubject part = new BenchmarkSubject(benchmark, Style.ORIGINAL, group, folder.split(), subject);
+        return new ChatChoiceRun(part, chainOfThought, answers, items.size(), samples);
+    }
+
+    @Override
+    public Optional<BenchmarkSubject> part() {
+        return Optional.of(part);
+    }
+
+    @Override
+    public String name() {
+        return part.group() + "_" + part.subject();
+    }
+
+    @Override
+    public long samples() {
+        return samples.size();
+    }
+
+    @Override
+    public String promptHash(long sample) {
+        return Sha256.of(samples.get((int) sample).question().text());
+    }
+
+    @Override
+    public void start(long number, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink)
+            throws IOException {
+        Sample sample = samples.get((int) number);
+        ChoiceItem item = sample.item();
+        ObjectNode line = SampleLine.of(number, SampleLine.doc(item), item.letter(), promptHash(number));
+        answers.enqueue(sample.question(), line, queue, answered -> {
+            grade(answered, item, part.benchmark(), chainOfThought);
+            sink.accept(answered);
+        });
+    }
+
+    /** Grades the answer in {@code line} and adds the verdict to that line. */
+    static void grade(ObjectNode line, ChoiceItem item, ChoiceBenchmark benchmark, boolean chainOfThought) {
+        ExtractedAnswer extracted = benchmark.extractAnswer(ChatAnswers.answer(line), item, chainOfThought);
+        ChatAnswers.putVerdict(
+                line,
+                extracted.answer(),
+                extracted.rule(),
+                extracted.found(),
+                extracted.answer().equals(item.letter()));
+        if (!item.hasAnswer()) {
+            ChatAnswers.removeVerdict(line);
+        }
+    }
+
+    @Override
+    public TaskScore score(List<ObjectNode> lines) {
+        return ChatAnswers.score(name(), "- " + part.subject(), lines, available, 0);
+    }
+
+    @Override
+    public ObjectNode settings() {
+        return ChatAnswers.settings(name(), part.split(), 0, samples.get(0).question());
+    }
+}

@@ -1,0 +1,33 @@
+package org.steelworks.gpu.model;
+
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.kernel.Kernel;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/**
+ * Casts weights to the matmul dtype. fp32 uses the weights directly, and bf16-mixed uses a bf16 copy for each pass. The
+ * copy's gradient is used as the weights' gradient and accumulated in fp32. Device thread only.
+ */
+final class WeightCast {
+    private final boolean mixed;
+    private final Kernel copy;
+
+    WeightCast(KernelLibrary library, TrainSpec.Precision precision) {
+        this.mixed = precision == TrainSpec.Precision.BF16_MIXED;
+        this.copy = library.kernel("narrow");
+    }
+
+    boolean mixed() {
+        return mixed;
+    }
+
+    /**
+     * Returns the weights in the matmul dtype. {@code scope} owns any copy. Weights that are already bf16 are not
+     * copied.
+     */
+    DeviceTensor cast(DeviceTensor weights, TensorScope scope) {
+        return mixed ? scope.own(copy.call(weights)) : weights;
+    }
+}

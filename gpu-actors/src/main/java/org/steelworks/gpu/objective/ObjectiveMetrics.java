@@ -1,0 +1,67 @@
+package org.steelworks.gpu.objective;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.reward.AnswerDigest;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+
+/** Derives a step's objective-specific metrics from the objective's sums. */
+public final class ObjectiveMetrics {
+    private ObjectiveMetrics() {}
+
+    /** Returns the digest of a step's answers and rewards, or null if the run generates none. */
+    public static Digest128 answers(ObjectiveSpec objective, List<Double> sums) {
+        if (objective == null || objective.kind() != RunKind.GRPO || sums.isEmpty()) {
+            return null;
+        }
+        int first = GrpoLoss.Metric.DIGEST.ordinal();
+        return AnswerDigest.of(sums.subList(first, first + AnswerDigest.WORDS));
+    }
+
+    /**
+     * Returns the metrics by name, in logging order.
+     *
+     * @param objective the run's objective, or null for pretraining
+     * @param sums the metric sums over the step
+     */
+    public static Map<String, Double> of(ObjectiveSpec objective, List<Double> sums) {
+        Map<String, Double> metrics = new LinkedHashMap<>();
+        if (objective == null || sums.isEmpty()) {
+            return metrics;
+        }
+        if (objective.kind() == RunKind.SFT) {
+            metrics.put("learnt_tokens", sums.get(0));
+        }
+        if (objective.kind() == RunKind.DPO) {
+            double pairs = sums.get(DpoLoss.Metric.PAIRS.ordinal());
+            double chosen = sums.get(DpoLoss.Metric.REWARD_CHOSEN.ordinal()) / pairs;
+            double rejected = sums.get(DpoLoss.Metric.REWARD_REJECTED.ordinal()) / pairs;
+            metrics.put("reward_chosen", chosen);
+            metrics.put("reward_rejected", rejected);
+            metrics.put("reward_margin", chosen - rejected);
+            metrics.put("reward_accuracy", sums.get(DpoLoss.Metric.ORDERED.ordinal()) / pairs);
+            metrics.put("logp_chosen", sums.get(DpoLoss.Metric.LOGP_CHOSEN.ordinal()) / pairs);
+            metrics.put("logp_rejected", sums.get(DpoLoss.Metric.LOGP_REJECTED.ordinal()) / pairs);
+        }
+        if (objective.kind() == RunKind.GRPO) {
+            double answers = sums.get(GrpoLoss.Metric.ANSWERS.ordinal());
+            double prompts = sums.get(GrpoLoss.Metric.PROMPTS.ordinal());
+            double tokens = sums.get(GrpoLoss.Metric.TOKENS.ordinal());
+            metrics.put("reward", sums.get(GrpoLoss.Metric.REWARD.ordinal()) / answers);
+            metrics.put("reward_std", sums.get(GrpoLoss.Metric.REWARD_STD.ordinal()) / prompts);
+            metrics.put("kl", sums.get(GrpoLoss.Metric.KL.ordinal()) / tokens);
+            metrics.put("entropy", sums.get(GrpoLoss.Metric.ENTROPY.ordinal()) / tokens);
+            metrics.put("clip_share", sums.get(GrpoLoss.Metric.CLIPPED.ordinal()) / tokens);
+            metrics.put("completion_tokens", tokens / answers);
+            metrics.put("right", sums.get(GrpoLoss.Metric.RIGHT.ordinal()) / answers);
+            metrics.put("wrong", sums.get(GrpoLoss.Metric.WRONG.ordinal()) / answers);
+            metrics.put("no_answer", sums.get(GrpoLoss.Metric.NO_ANSWER.ordinal()) / answers);
+            metrics.put("cut_off", sums.get(GrpoLoss.Metric.CUT_OFF.ordinal()) / answers);
+            metrics.put("equal_groups", sums.get(GrpoLoss.Metric.EQUAL_GROUPS.ordinal()) / prompts);
+        }
+        return metrics;
+    }
+}

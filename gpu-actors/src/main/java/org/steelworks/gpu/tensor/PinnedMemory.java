@@ -1,0 +1,115 @@
+package org.steelworks.gpu.tensor;
+
+import com.sun.jna.Native;
+import com.sun.jna.Pointer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.core.tensor.CommonBuffer;
+
+/**
+ * Pins host memory so that a CUDA device can copy to and from it at full bus speed, without a staging buffer. It does
+ * nothing for other devices. Memory that cannot be pinned still works, but copies are several times slower. Pinned
+ * buffers stay reachable until {@link #close}. Device thread only.
+ */
+public final class PinnedMemory implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(PinnedMemory.class);
+    /** CU_MEMHOSTREGISTER_PORTABLE: the memory is pinned for all CUDA contexts. */
+    private static final int PORTABLE = 1;
+
+    private final boolean cuda;
+    private final List<ByteBuffer> pinned = new ArrayList<>();
+    private boolean warned;
+
+    private PinnedMemory(boolean cuda) {
+        this.cuda = cuda;
+    }
+
+    public static PinnedMemory of(Placement placement) {
+        return new PinnedMemory(placement == Placement.CUDA);
+    }
+
+    /** Pins a direct buffer if the device is a GPU. */
+    public void pin(ByteBuffer buffer) {
+        if (!cuda || buffer.remaining() == 0) {
+            return;
+        }
+        try {
+            int result = CudaDriver.call("cuMemHostRegister_v2", address(buffer), (long) buffer.remaining(), PORTABLE);
+            if (result == CudaDriver.SUCCESS) {
+                pinned.add(buffer);
+            } else {
+                warn("the driver reports: " + CudaDriver.error(result));
+            }
+        } catch (UnsatisfiedLinkError e) {
+            // the message's other lines list the class path
+            warn(e.getMessage().lines().findFirst().orElse(""));
+        }
+    }
+
+    /** Wraps a source so that the buffers it allocates are pinned. */
+    public BufferSource pinning(BufferSource source) {
+        if (!cuda) {
+            return source;
+        }
+        return new BufferSource() {
+            @Override
+            public ByteBuffer allocate(long bytes) {
+                ByteBuffer buffer = source.allocate(bytes);
+                pin(buffer);
+                return buffer;
+            }
+
+            @Override
+            public CommonBuffer common(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
+                return source.common(name, bytes, filler);
+            }
+
+            @Override
+            public boolean shares(ByteBuffer buffer) {
+                return source.shares(buffer);
+            }
+
+            @Override
+            public boolean hasSharedCapacity(long bytes) {
+                return source.hasSharedCapacity(bytes);
+            }
+
+            @Override
+            public void invalidate(ByteBuffer buffer) {
+                source.invalidate(buffer);
+            }
+        };
+    }
+
+    /** Whether every attempt to pin memory has succeeded. */
+    public boolean allPinned() {
+        return !warned;
+    }
+
+    private void warn(String reason) {
+        if (!warned) {
+            LOG.warn("host memory cannot be pinned for the GPU, so copies will be slow: {}; see ulimit -l", reason);
+            warned = true;
+        }
+    }
+
+    private static Pointer address(ByteBuffer buffer) {
+        return Native.getDirectBufferPointer(buffer.slice());
+    }
+
+    @Override
+    public void close() {
+        for (ByteBuffer buffer : pinned) {
+            int result = CudaDriver.call("cuMemHostUnregister", address(buffer));
+            if (result != CudaDriver.SUCCESS) {
+                LOG.warn("the CUDA driver failed to unpin memory: error {}", result);
+            }
+        }
+        pinned.clear();
+    }
+}

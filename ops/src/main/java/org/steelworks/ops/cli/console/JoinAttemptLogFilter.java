@@ -1,0 +1,43 @@
+package org.steelworks.ops.cli.console;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import org.slf4j.Marker;
+
+/**
+ * Suppresses Pekko's log message for each attempt to join a cluster, because the node logs one clear message instead.
+ * Also suppresses Pekko's warning that {@code JoinGate} replaces its own serializer.
+ */
+final class JoinAttemptLogFilter extends TurboFilter {
+    private static final String CLUSTER = "org.apache.pekko.cluster.Cluster";
+    private static final String JOIN_FAILED_MARKER = "pekkoJoinFailed";
+    /** Matched by text, because this message has no marker. */
+    private static final String REFUSED = "Cluster validated this node config";
+
+    private static final String SERIALIZATION = "org.apache.pekko.serialization.Serialization";
+    private static final String GATE = "Using serializer [org.steelworks.core.node.JoinGate]";
+
+    @Override
+    public FilterReply decide(
+            Marker marker, Logger logger, Level level, String format, Object[] parameters, Throwable failure) {
+        if (logger.getName().startsWith(SERIALIZATION) && messageContains(GATE, format, parameters)) {
+            return FilterReply.DENY;
+        }
+        if (!logger.getName().equals(CLUSTER)) {
+            return FilterReply.NEUTRAL;
+        }
+        boolean refused = messageContains(REFUSED, format, parameters);
+        return refused || (marker != null && marker.contains(JOIN_FAILED_MARKER))
+                ? FilterReply.DENY
+                : FilterReply.NEUTRAL;
+    }
+
+    private static boolean messageContains(String text, String format, Object[] parameters) {
+        return (parameters != null
+                        && parameters.length > 0
+                        && String.valueOf(parameters[0]).contains(text))
+                || (format != null && format.contains(text));
+    }
+}

@@ -1,0 +1,42 @@
+package org.steelworks.ops.cli.quickstart;
+
+import java.io.IOException;
+import java.util.List;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.ops.examples.QuickstartCorpus;
+import org.steelworks.text.chat.ChatMessage;
+
+/**
+ * The result of asking a chat model factual questions and counting the answers that contain the expected fact.
+ *
+ * @param example the first question and its answer
+ * @param firstCorrectQuestion the first correctly answered question; empty if there is none
+ */
+record ChatQuiz(int questionCount, int correct, String example, String firstCorrectQuestion) {
+    private static final int ANSWER_TOKENS = 24;
+
+    /** Asks the questions, then closes the model. */
+    static ChatQuiz of(LanguageModel model, List<QuickstartCorpus.Question> questions) throws IOException {
+        try (model) {
+            TextGenerator generator = new TextGenerator(model);
+            TextGenerator.Settings settings =
+                    new TextGenerator.Settings(ANSWER_TOKENS, Sampling.GREEDY, generator.chatStops());
+            int correct = 0;
+            String example = "";
+            String firstCorrectQuestion = "";
+            for (QuickstartCorpus.Question question : questions) {
+                String answer = generator
+                        .answer(List.of(new ChatMessage("user", question.text())), settings, piece -> {}, () -> false)
+                        .text();
+                if (answer.contains(question.fact())) {
+                    correct++;
+                    firstCorrectQuestion = firstCorrectQuestion.isEmpty() ? question.text() : firstCorrectQuestion;
+                }
+                example = example.isEmpty() ? question.text() + " " + Stages.inOneLine(answer) : example;
+            }
+            return new ChatQuiz(questions.size(), correct, example, firstCorrectQuestion);
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package org.steelworks.ops.lab.drill;
+
+import java.util.List;
+import org.steelworks.core.spec.Keyed;
+
+/** Classifies the CPU time of a node's or worker's thread by the thread's name. */
+public enum CpuCategory implements Keyed {
+    KERNELS("kernels", "steel-device", "steel-reduce"),
+    /** A shared media driver's thread has the name of its folder. */
+    DATA_PLANE("data plane", "steel-agent", "steel-tcp", "feed-", "/", "driver-", "sender", "receiver"),
+    COMPILERS("JVM compilers", "C1 Compiler", "C2 Compiler"),
+    /** The main thread ends once a process is up. */
+    START("start of processes", "java"),
+    ACTORS("actors", "steel-pekko", "steel-worker"),
+    OTHER("other");
+
+    private final String label;
+    private final List<String> prefixes;
+
+    CpuCategory(String label, String... prefixes) {
+        this.label = label;
+        this.prefixes = List.of(prefixes);
+    }
+
+    /** @param thread the thread name, which Linux truncates to 15 characters */
+    static CpuCategory of(String thread) {
+        for (CpuCategory use : values()) {
+            if (use.prefixes.stream().anyMatch(thread::startsWith)) {
+                return use;
+            }
+        }
+        return OTHER;
+    }
+
+    /** Returns the label for reports. */
+    String label() {
+        return label;
+    }
+}

@@ -1,0 +1,18 @@
+package org.steelworks.ops.lab.drill;
+
+/**
+ * The outcome of a fault.
+ *
+ * @param step the last decided step when it began
+ * @param recoverySeconds the time until the next decided step, in a new generation if the fault changed the membership.
+ *     NaN if the fault was skipped or the campaign ended first
+ * @param note why the fault was skipped, or empty
+ */
+public record FaultOutcome(Fault fault, double beganSeconds, long step, double recoverySeconds, String note) {
+    /**
+     * Returns whether recovery met the promised time. Also true if the fault was skipped or no recovery was observed.
+     */
+    public boolean metPromise() {
+        return !(recoverySeconds > fault.kind().promisedSeconds());
+    }
+}

@@ -1,0 +1,61 @@
+package org.steelworks.ops.lab.drill;
+
+import java.io.IOException;
+
+/** An injected fault that is undone once, on {@link #close} or at JVM shutdown. Thread-safe. */
+public final class InjectedFault implements AutoCloseable {
+    /** Injects or undoes a fault. */
+    @FunctionalInterface
+    public interface Act {
+        void run() throws IOException;
+    }
+
+    private final Act undo;
+    private final String manualFix;
+    private final Thread atExit = new Thread(this::undoAtExit, "steel-drill-mend");
+    private boolean broken;
+
+    private InjectedFault(Act undo, String manualFix) {
+        this.undo = undo;
+        this.manualFix = manualFix;
+    }
+
+    /**
+     * Injects a fault.
+     *
+     * @param inject the injection, which must succeed fully or have no effect
+     * @param manualFix instructions for the user if undoing fails
+     */
+    public static InjectedFault of(Act inject, Act undo, String manualFix) throws IOException {
+        InjectedFault damage = new InjectedFault(undo, manualFix);
+        damage.begin(inject);
+        return damage;
+    }
+
+    private synchronized void begin(Act inject) throws IOException {
+        Runtime.getRuntime().addShutdownHook(atExit);
+        inject.run();
+        broken = true;
+    }
+
+    private void undoAtExit() {
+        try {
+            close();
+        } catch (IOException e) {
+            System.err.println("steel: " + e.getMessage());
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        if (!broken) {
+            return;
+        }
+        broken = false;
+        try {
+            undo.run();
+        } catch (IOException e) {
+            throw new IOException("the drill was not undone (" + e.getMessage() + "): " + manualFix, e);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package org.steelworks.ops.node.status;
+
+import java.util.List;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.spec.Keyed;
+
+/**
+ * An alert: a current problem that needs an operator.
+ *
+ * @param kind the type of problem
+ * @param subject the affected job, worker, node or path, or empty for the whole cluster
+ * @param sinceMs when the problem began, in epoch milliseconds
+ * @param words the arguments of the kind's message templates
+ * @param detail the cause as it was reported, possibly empty
+ */
+public record Alert(Kind kind, String subject, long sinceMs, List<String> words, Reason detail) {
+    public Alert {
+        words = List.copyOf(words);
+    }
+
+    /** How quickly an operator should respond. */
+    public enum Severity {
+        /** Work is blocked, or is about to be lost. */
+        URGENT,
+        /** Work continues, but is degraded or will stop eventually. */
+        SOON
+    }
+
+    /** The types of alerts, most severe first. */
+    public enum Kind implements Keyed {
+        NO_SCHEDULER(Severity.URGENT),
+        SCHEDULER_REFUSES(Severity.URGENT),
+        DISK_FULL(Severity.URGENT),
+        CHECKPOINTS_FAIL(Severity.URGENT),
+        JOB_FAILED(Severity.URGENT),
+        JOB_REPEATS(Severity.URGENT),
+        JOB_STUCK(Severity.URGENT),
+        JOB_TOO_LARGE(Severity.URGENT),
+        JOB_WAITS(Severity.URGENT),
+        NODE_UNREACHABLE(Severity.URGENT),
+        NODE_LOST(Severity.URGENT),
+        WORKER_GIVEN_UP(Severity.URGENT),
+        NODE_REFUSED(Severity.SOON),
+        WORKER_RESTARTS(Severity.SOON),
+        WORKERS_REFUSED(Severity.SOON),
+        WORKER_SLOW(Severity.SOON),
+        DATA_SLOW(Severity.SOON),
+        CONTROL_NODES_MISSING(Severity.SOON),
+        CHECKPOINT_OLD(Severity.SOON),
+        MIRROR_BEHIND(Severity.SOON),
+        DISK_LOW(Severity.SOON),
+        SHARED_MEMORY_FULL(Severity.SOON),
+        CLOCK_WRONG(Severity.SOON);
+
+        private final Severity severity;
+
+        Kind(Severity severity) {
+            this.severity = severity;
+        }
+
+        public Severity severity() {
+            return severity;
+        }
+    }
+}

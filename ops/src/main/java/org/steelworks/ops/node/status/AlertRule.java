@@ -1,0 +1,256 @@
+package org.steelworks.ops.node.status;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.node.status.Alert.Kind;
+import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.platform.machine.NodeFigures;
+
+/**
+ * Derives the cluster's alerts, sorted by severity and then oldest first. Problems that resolve themselves within about
+ * a minute are omitted, so that every alert deserves a response.
+ */
+final class AlertRule {
+    /** The scheduler reports every 5 s. */
+    static final long SCHEDULER_SILENT_MS = 15_000;
+    /** How long a job may wait without an alert, for example for a worker to restart. */
+    static final long MAX_WAIT_MS = 60_000;
+    /** The window in which a worker's restarts are counted. */
+    static final long RESTARTS_WITHIN_MS = 600_000;
+
+    /**
+     * The tolerated clock skew. It exceeds a message's delay, including that of a reading that is replayed to a new
+     * board.
+     */
+    private static final long MAX_CLOCK_SKEW_MS = 10_000;
+
+    private static final int RESTART_ALERT_THRESHOLD = 5;
+    private static final long UNREACHABLE_MS = 10_000;
+    private static final long STARTUP_GRACE_MS = 30_000;
+    private static final long STUCK_MS = 120_000;
+    private static final long FIRST_STEP_MS = 600_000;
+    private static final int STUCK_STEPS = 20;
+    private static final long FAILED_FOR_MS = 24 * 3_600_000L;
+    private static final long UNKNOWN_INTERVAL_MS = 2 * 3_600_000L;
+    private static final long GIGABYTE = 1_000_000_000L;
+
+    private final List<Alert> alerts = new ArrayList<>();
+    private final ClusterFacts facts;
+    private final long now;
+
+    private AlertRule(ClusterFacts facts, long nowMs) {
+        this.facts = facts;
+        this.now = nowMs;
+    }
+
+    static List<Alert> decide(ClusterFacts facts, long nowMs) {
+        AlertRule rule = new AlertRule(facts, nowMs);
+        rule.scheduler();
+        rule.nodes();
+        facts.refused()
+                .forEach(node -> rule.add(Kind.NODE_REFUSED, node.node(), node.firstMs(), node.reason(), node.node()));
+        facts.nodes().forEach(rule::disks);
+        facts.nodes().forEach(rule::clock);
+        facts.workers().forEach(rule::worker);
+        facts.refusedWorkers()
+                .forEach(refused -> rule.add(
+                        Kind.WORKERS_REFUSED,
+                        refused.node(),
+                        refused.sinceMs(),
+                        refused.reason(),
+                        refused.node(),
+                        refused.job()));
+        facts.slowWorkers().forEach(rule::slow);
+        facts.jobs().forEach(rule::job);
+        facts.jobs().forEach(rule::mirror);
+        rule.alerts.sort(Comparator.comparing(Alert::kind).thenComparingLong(Alert::sinceMs));
+        return List.copyOf(rule.alerts);
+    }
+
+    /**
+     * Returns the alerts in {@code now}, keeping the earlier start time of those that were already in {@code before}.
+     */
+    static List<Alert> withOriginalStartTimes(List<Alert> before, List<Alert> now) {
+        return now.stream()
+                .map(alert -> before.stream()
+                        .filter(previous -> previous.kind() == alert.kind()
+                                && previous.subject().equals(alert.subject())
+                                && previous.sinceMs() < alert.sinceMs())
+                        .findFirst()
+                        .map(first -> new Alert(
+                                alert.kind(), alert.subject(), first.sinceMs(), alert.words(), alert.detail()))
+                        .orElse(alert))
+                .toList();
+    }
+
+    private void add(Kind kind, String subject, long sinceMs, Reason detail, Object... arguments) {
+        List<String> texts = Stream.of(arguments).map(Object::toString).toList();
+        alerts.add(new Alert(kind, subject, sinceMs, texts, detail == null ? Reason.NONE : detail));
+    }
+
+    private void scheduler() {
+        ClusterFacts.Scheduler scheduler = facts.scheduler();
+        if (now - scheduler.receivedMs() >= SCHEDULER_SILENT_MS) {
+            add(Kind.NO_SCHEDULER, "", scheduler.receivedMs(), Reason.NONE);
+        } else if (!scheduler.accepting()) {
+            add(Kind.SCHEDULER_REFUSES, "", scheduler.sinceMs(), scheduler.reason(), scheduler.node());
+        }
+    }
+
+    // ---- nodes
+
+    private void nodes() {
+
+        int control = 0;
+        for (ClusterView.Member member : facts.members()) {
+
+            Long since = facts.unreachableMs().get(member.address());
+            if (!member.reachable() && since != null && now - since >= UNREACHABLE_MS) {
+                add(Kind.NODE_UNREACHABLE, member.node(), since, Reason.NONE, member.node(), member.address());
+            }
+            control += member.reachable()
+                            && member.roles().contains("control")
+                            && member.status().equals("up")
+                    ? 1
+                    : 0;
+        }
+        for (KnownNode node : facts.missing()) {
+            if (node.state() == KnownNode.State.LOST) {
+                add(Kind.NODE_LOST, node.name(), node.sinceMs(), Reason.NONE, node.name());
+            }
+        }
+        int expected =
+                facts.nodes().stream().mapToInt(NodeFigures::controlNodes).max().orElse(0);
+        if (control < expected && !facts.members().isEmpty()) {
+            add(Kind.CONTROL_NODES_MISSING, "", now, Reason.NONE, control, expected);
+        }
+    }
+
+    private void disks(NodeFigures node) {
+        for (NodeFigures.Disk disk : node.disks()) {
+            double freeFraction = disk.total() == 0 ? 1 : (double) disk.free() / disk.total();
+            Kind kind = null;
+            if (disk.shared()) {
+                kind = freeFraction < 0.05 ? Kind.SHARED_MEMORY_FULL : null;
+            } else if ((disk.free() < GIGABYTE && freeFraction < 0.1) || freeFraction < 0.005) {
+                kind = Kind.DISK_FULL;
+            } else if (disk.free() < 50 * GIGABYTE && freeFraction < 0.05) {
+                kind = Kind.DISK_LOW;
+            }
+            if (kind != null) {
+                add(kind, node.node(), node.atMs(), Reason.NONE, node.node(), disk.path(), ByteSize.text(disk.free()));
+            }
+        }
+    }
+
+    private void clock(NodeFigures node) {
+        long skewMs = Math.abs(node.clockAheadMs());
+        if (skewMs >= MAX_CLOCK_SKEW_MS) {
+            String skewText = skewMs < 2 * 60_000 ? skewMs / 1000 + " s" : skewMs / 60_000 + " min";
+            add(Kind.CLOCK_WRONG, node.node(), node.heardMs(), Reason.NONE, node.node(), skewText);
+        }
+    }
+
+    private void slow(SlowWorkers.Slow slow) {
+        if (slow.worker() == null || slow.worker().isEmpty()) {
+            add(Kind.DATA_SLOW, slow.job(), slow.sinceMs(), slow.reason(), slow.job());
+        } else {
+            add(Kind.WORKER_SLOW, slow.worker(), slow.sinceMs(), slow.reason(), slow.worker(), slow.job());
+        }
+    }
+
+    private void worker(WorkerView worker) {
+        int restarts = facts.workerExits().getOrDefault(worker.id(), 0);
+        if (worker.state() == WorkerView.State.STOPPED) {
+            add(Kind.WORKER_GIVEN_UP, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id());
+        } else if (restarts >= RESTART_ALERT_THRESHOLD) {
+            add(Kind.WORKER_RESTARTS, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id(), restarts);
+        }
+    }
+
+    // ---- jobs
+
+    private void job(JobView job) {
+        RunFacts run = facts.runs().get(job.id().value());
+        if (job.state() == JobState.FAILED && now - job.changedMs() < FAILED_FOR_MS) {
+            add(Kind.JOB_FAILED, job, job.changedMs(), job.cause());
+        } else if (run != null && !job.state().ended()) {
+            waiting(job, run);
+            if (run.signs().repeatingMs() != 0) {
+                add(
+                        Kind.JOB_REPEATS,
+                        job,
+                        run.signs().repeatingMs(),
+                        run.signs().repeating());
+            }
+            if (job.state().active()) {
+                checkpoints(job, run);
+            }
+        }
+    }
+
+    private void add(Kind kind, JobView job, long sinceMs, Reason detail, Object... extraArguments) {
+        List<Object> arguments = new ArrayList<>(List.of(job.id().value(), job.name()));
+        arguments.addAll(List.of(extraArguments));
+        add(kind, job.id().value(), sinceMs, detail, arguments.toArray());
+    }
+
+    private void waiting(JobView job, RunFacts run) {
+        Reason reason = RunFacts.waitReason(job);
+        long waitedMs = run.waitMs() == 0 ? 0 : now - run.waitMs();
+        if (job.state() == JobState.QUEUED) {
+            if (reason.is(ReasonCode.CLUSTER_TOO_SMALL) && waitedMs >= STARTUP_GRACE_MS) {
+                add(
+                        Kind.JOB_TOO_LARGE,
+                        job,
+                        run.waitMs(),
+                        Reason.NONE,
+                        reason.arguments().toArray());
+            }
+        } else if (!reason.isEmpty()) {
+            if (waitedMs >= MAX_WAIT_MS) {
+                add(Kind.JOB_WAITS, job, run.waitMs(), reason);
+            }
+        } else if (job.cleaning() == null) {
+            stuck(job, run);
+        }
+    }
+
+    private void stuck(JobView job, RunFacts run) {
+        long since = run.stepMs() == 0 ? run.sinceMs() : run.stepMs();
+        long allowedMs = Double.isNaN(run.stepSeconds())
+                ? FIRST_STEP_MS
+                : Math.max(STUCK_MS, Math.round(STUCK_STEPS * 1000 * run.stepSeconds()));
+        if (now - since >= allowedMs && now - run.signs().workingMs() >= STUCK_MS) {
+            add(Kind.JOB_STUCK, job, since, Reason.NONE, run.step());
+        }
+    }
+
+    private void checkpoints(JobView job, RunFacts run) {
+        if (run.failingMs() != 0) {
+            add(Kind.CHECKPOINTS_FAIL, job, run.failingMs(), run.failure(), job.step() - run.checkpointStep());
+            return;
+        }
+        boolean late = run.checkpointEvery() == 0
+                ? now - Math.max(run.sinceMs(), run.checkpointMs()) >= UNKNOWN_INTERVAL_MS
+                : job.step() - run.checkpointStep() > 2 * run.checkpointEvery() + 1;
+        if (late && job.state() == JobState.RUNNING && job.trains() && job.step() > run.checkpointStep()) {
+            long since = run.checkpointMs() == 0 ? run.sinceMs() : run.checkpointMs();
+            add(Kind.CHECKPOINT_OLD, job, since, Reason.NONE, job.step() - run.checkpointStep());
+        }
+    }
+
+    private void mirror(JobView job) {
+        FailingMirrors.Failure failure = facts.mirrors().get(job.id().value());
+        if (failure != null && (!job.state().ended() || now - job.changedMs() < FAILED_FOR_MS)) {
+            add(Kind.MIRROR_BEHIND, job, failure.sinceMs(), failure.reason());
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package org.steelworks.ops.node.wiring;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.steelworks.ops.node.process.SlotStatus;
+
+/** Tracks the latest status of each of a node's worker slots. Thread-safe. */
+final class SlotTracker {
+    private final int count;
+    private final Map<Integer, SlotStatus> slots = new ConcurrentHashMap<>();
+
+    /** @param count the number of slots */
+    SlotTracker(int count) {
+        this.count = count;
+    }
+
+    void changed(SlotStatus status) {
+        slots.put(status.worker().slot(), status);
+    }
+
+    /** Returns the last failure of slot 0 if all slots are given up, and otherwise an empty string. */
+    String givenUp() {
+        boolean allFailed = slots.size() == count
+                && slots.values().stream().allMatch(slot -> slot.state() == SlotStatus.State.FAILED);
+        return allFailed && count > 0 ? "worker 0 was " + slots.get(0).lastFailure() : "";
+    }
+}

@@ -1,0 +1,158 @@
+package org.steelworks.ops.serve;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
+import org.steelworks.eval.inference.Detokenizer;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.GenerationListener;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.TopLogProbs;
+import org.steelworks.text.chat.CallFormat;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** Starts and tracks the generation of all choices of one request. */
+final class ActiveCompletion {
+    private final ServedModel model;
+    private final GenerationRequest params;
+    private final Set<Integer> stopIds;
+    private final BooleanSupplier disconnected;
+    private final List<Choice> choices = new ArrayList<>();
+    private volatile boolean cancelled;
+
+    /**
+     * Prepares generation, which starts with {@link #begin}.
+     *
+     * @param stopIds the stop token ids
+     * @param disconnected whether the client has disconnected
+     */
+    ActiveCompletion(ServedModel model, GenerationRequest params, Set<Integer> stopIds, BooleanSupplier disconnected) {
+        this.model = model;
+        this.params = params;
+        this.stopIds = stopIds;
+        this.disconnected = disconnected;
+    }
+
+    /**
+     * Starts generating. The reader is called on another thread, possibly before this method returns.
+     *
+     * @throws ApiError if the generator's queue is full
+     */
+    void begin(Choice.Listener reader) {
+        long seed = params.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
+                .nextLong());
+        List<CallFormat> calls = params.tools().callable().isEmpty() ? List.of() : model.callFormats();
+        Set<Integer> tags = !calls.isEmpty() || !params.grammars().isEmpty()
+                ? model.tags()
+                : params.reasoning().isPresent() ? model.reasoningTags() : Set.of();
+        for (int index = 0; index < params.choiceCount(); index++) {
+            int[] prompt = params.prompts().get(index / params.wishes().choices());
+
+            choices.add(new Choice(
+                    index,
+                    model.tokenizer(),
+                    decoderFor(prompt),
+                    stopIds,
+                    tags,
+                    params.wishes().stops(),
+                    params.alternatives() >= 0,
+                    params.reasoning(),
+                    calls.isEmpty() ? reader : new CallReader(index, params.tools(), calls, reader)));
+        }
+        for (int index = 0; index < choices.size(); index++) {
+            begin(index, seed + index % params.wishes().choices());
+        }
+    }
+
+    /** Creates the incremental decoder. Whether it keeps a space before the first word depends on the prompt. */
+    private Detokenizer decoderFor(int[] prompt) {
+        Tokenizer tokenizer = model.tokenizer();
+        if (params.chat()) {
+            return Detokenizer.answering(tokenizer, prompt);
+        }
+        return prompt.length > tokenizer.promptStartIn(prompt)
+                ? Detokenizer.continuing(tokenizer)
+                : new Detokenizer(tokenizer, true);
+    }
+
+    private void begin(int index, long seed) {
+        Choice choice = choices.get(index);
+        int[] prompt = params.prompts().get(index / params.wishes().choices());
+        int maxTokens = params.mostTokens().get(index / params.wishes().choices());
+        boolean scored = params.echo() && params.alternatives() >= 0;
+        if (params.echo() && !scored) {
+            choice.echo(prompt, List.of());
+        }
+        if (maxTokens == 0 && !scored) {
+            choice.onEnd(Completion.FinishReason.LENGTH);
+            return;
+        }
+        Sampling sampling = model.defaults()
+                .sampling(params.wishes().sampling(), seed, params.wishes().adjustments());
+        Generator.Request request = new Generator.Request(
+                maxTokens,
+                sampling,
+                stopIds,
+                params.alternatives(),
+                scored ? params.alternatives() : -1,
+                params.grammars().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new GrammarFilter(params.grammars(), model, stopIds)));
+        GenerationListener listener = scored ? new Echoing(choice, prompt) : choice;
+        try {
+            model.generator().begin(prompt, request, listener, () -> cancelled || disconnected.getAsBoolean());
+        } catch (RejectedExecutionException e) {
+            cancelled = true;
+            throw ApiError.busy("too many requests at once (" + e.getMessage() + "): try again in a moment");
+        }
+    }
+
+    /** Cancels all choices that are still generating. */
+    void cancel() {
+        cancelled = true;
+    }
+
+    /** Returns the number of generated tokens over all choices. */
+    int tokens() {
+        return choices.stream().mapToInt(Choice::tokens).sum();
+    }
+
+    /** Adds the {@code usage} field to a response. */
+    void usage(ObjectNode into) {
+        int prompt = params.promptTokens();
+        int completionTokens = tokens();
+        into.putObject("usage")
+                .put("prompt_tokens", prompt)
+                .put("completion_tokens", completionTokens)
+                .put("total_tokens", prompt + completionTokens);
+    }
+
+    /** Emits the prompt and its logprobs before the generated tokens. */
+    private record Echoing(Choice choice, int[] prompt) implements GenerationListener {
+        @Override
+        public void onPrompt(List<TopLogProbs> scores) {
+            choice.echo(prompt, scores);
+        }
+
+        @Override
+        public boolean onToken(Completion.Token token) {
+            return choice.onToken(token);
+        }
+
+        @Override
+        public void onEnd(Completion.FinishReason cancel) {
+            choice.onEnd(cancel);
+        }
+
+        @Override
+        public void onFailure(RuntimeException cause) {
+            choice.onFailure(cause);
+        }
+    }
+}

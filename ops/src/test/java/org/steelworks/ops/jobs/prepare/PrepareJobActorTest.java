@@ -1,0 +1,202 @@
+package org.steelworks.ops.jobs.prepare;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.data.clean.actor.UnitHost;
+import org.steelworks.ops.platform.child.TaskSettings;
+import org.steelworks.ops.run.files.RunNews;
+
+@Timeout(120)
+class PrepareJobActorTest {
+    private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    @TempDir
+    Path temp;
+
+    private ActorTestKit kit;
+    private TestProbe<RunUpdate> scheduler;
+    private final Queue<RunNews> news = new ConcurrentLinkedQueue<>();
+
+    @BeforeEach
+    void start() throws IOException {
+        kit = ActorTestKit.create(ConfigFactory.parseString("steel.tasks.unit.memory = 256MiB"));
+        scheduler = kit.createTestProbe(RunUpdate.class);
+        Files.writeString(
+                temp.resolve("short.yaml"),
+                """
+                process:
+                  - text_length_filter:
+                      min_len: 5
+                """);
+        Files.writeString(temp.resolve("texts.jsonl"), "{\"text\": \"long enough\"}\n{\"text\": \"no\"}\n");
+    }
+
+    @AfterEach
+    void stop() {
+        kit.shutdownTestKit();
+    }
+
+    private ActorRef<RunCommand> launch(boolean resume, long fence) {
+        return launch("{in: [texts.jsonl], recipe: short.yaml}", resume, fence);
+    }
+
+    private ActorRef<RunCommand> launch(String prepare, boolean resume, long fence) {
+        Recipe recipe = new RecipeReader(path -> {
+                    throw new IllegalArgumentException("a cleaning has no model");
+                })
+                .read("kind: prepare\nprepare: " + prepare + "\n", "clean.yaml", temp, Overrides.none());
+        RunRequest request = new RunRequest(
+                new JobId("prepare-1"),
+                recipe,
+                temp.resolve("job"),
+                resume,
+                0,
+                fence,
+                scheduler.getRef(),
+                kit.system().ignoreRef(),
+                false,
+                false);
+        return kit.spawn(PrepareJob.launch(request, news::add, Clock.systemUTC()), DispatcherSelector.blocking());
+    }
+
+    private <T extends RunUpdate> T await(Class<T> kind) {
+        RunUpdate update = scheduler.receiveMessage(WAIT);
+        while (!kind.isInstance(update)) {
+            assertThat(update).isNotInstanceOfAny(RunUpdate.Failed.class, RunUpdate.Finished.class);
+            update = scheduler.receiveMessage(WAIT);
+        }
+        return kind.cast(update);
+    }
+
+    private List<String> types() throws IOException {
+        List<String> types = new ArrayList<>();
+        for (String line : Files.readAllLines(temp.resolve("job/events.jsonl"))) {
+            JsonNode event = JSON.readTree(line);
+            assertThat(event.path("reason").asText()).isNotEmpty();
+            types.add(event.path("type").asText());
+        }
+        return types;
+    }
+
+    @Test
+    void shouldKeepItsEventsAcrossAStop() throws IOException {
+        ActorRef<RunCommand> first = launch(false, 1);
+        assertThat(await(RunUpdate.Waiting.class).reason()).contains("waits for a data node");
+        first.tell(new RunCommand.Stop());
+        await(RunUpdate.Stopped.class);
+        kit.stop(first, WAIT);
+        kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
+
+        launch(true, 2);
+        await(RunUpdate.Finished.class);
+
+        // the resumed job may also wait until it discovers the node
+        assertThat(types())
+                .startsWith("started", "planned", "waiting", "stopped", "started", "planned")
+                .containsSubsequence("stopped", "planned", "node_joined", "ended")
+                .endsWith("ended");
+        assertThat(news)
+                .filteredOn(item ->
+                        item instanceof RunNews.JobNotice event && !event.type().equals(RunNews.JobNotice.PROGRESS))
+                .extracting(item -> ((RunNews.JobNotice) item).type())
+                .containsExactlyElementsOf(types());
+        assertThat(temp.resolve("job/texts.jsonl")).content().isEqualTo("{\"text\": \"long enough\"}\n");
+    }
+
+    @Test
+    void shouldLogAHeavyLossAndSkipTheOperatorOnItsDataNodes() throws IOException {
+        kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
+        ActorRef<RunCommand> first = launch(false, 1);
+        await(RunUpdate.Finished.class);
+        kit.stop(first, WAIT);
+        // 2 of 13 bytes
+        assertThat(temp.resolve("job/events.jsonl"))
+                .content()
+                .contains("15.4 % of the text was dropped", "add text_length_filter to prepare.skip_operators");
+
+        launch("{in: [texts.jsonl], recipe: short.yaml, skip_operators: [text_length_filter]}", true, 2);
+        await(RunUpdate.Finished.class);
+
+        assertThat(Files.readAllLines(temp.resolve("job/texts.jsonl"))).hasSize(2);
+        assertThat(types()).containsOnlyOnce("text_dropped");
+    }
+
+    @Test
+    void shouldFailOnlyTheJobWhoseFileExhaustsAChildsMemory() throws IOException {
+        // 30 MB of text is within the limit of a line, but its JSON tree takes more than 700 MB
+        Path large = Files.writeString(
+                temp.resolve("large.jsonl"),
+                "{\"text\": \"long enough\"}\n".repeat(1000) + "{\"text\": [" + "{},".repeat(10_000_000) + "{}]}\n");
+        kit.spawn(
+                UnitHost.create(
+                        2,
+                        ChildUnits.of(TaskSettings.from(kit.system().settings().config()))),
+                DispatcherSelector.blocking());
+        ActorRef<RunCommand> first = launch("{in: [large.jsonl], recipe: short.yaml}", false, 1);
+
+        assertThat(await(RunUpdate.Failed.class).reason())
+                .contains("cleaning " + large, "memory limit of 256 MiB", "steel.tasks.unit.memory");
+        kit.stop(first, WAIT);
+
+        Files.writeString(temp.resolve("unique.yaml"), "process:\n  - document_deduplicator:\n");
+        Files.writeString(temp.resolve("twice.jsonl"), "{\"text\": \"the same\"}\n".repeat(2));
+        launch("{in: [twice.jsonl], recipe: unique.yaml}", false, 2);
+        await(RunUpdate.Finished.class);
+
+        assertThat(temp.resolve("job/twice.jsonl")).content().isEqualTo("{\"text\": \"the same\"}\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 2", "'document: file', 1", "'document: line', 3"})
+    void shouldSplitDocumentsAsTheRecipeSpecifies(String document, int documents) throws IOException {
+        Files.writeString(temp.resolve("poem.txt"), "the first line\n\nthe second line\nthe third line\n");
+        kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
+
+        launch("{in: [poem.txt], recipe: short.yaml, " + document + "}", false, 1);
+        await(RunUpdate.Finished.class);
+
+        assertThat(Files.readAllLines(temp.resolve("job/poem.jsonl"))).hasSize(documents);
+    }
+
+    @Test
+    void shouldFailIfANewerSchedulerOwnsTheFolder() throws IOException {
+        Files.createDirectories(temp.resolve("job"));
+        Files.writeString(temp.resolve("job/run.lock"), "%020d%n".formatted(7));
+
+        launch(false, 6);
+
+        assertThat(await(RunUpdate.Failed.class).reason())
+                .contains(temp.resolve("job").toString(), "a newer one owns the run");
+    }
+}

@@ -1,0 +1,46 @@
+package org.steelworks.ops.lab.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class CpuProfileTest {
+    private static final ThreadMXBean CLOCK = ManagementFactory.getThreadMXBean();
+
+    private static void compute(double seconds) {
+        long untilNs = CLOCK.getCurrentThreadCpuTime() + (long) (seconds * 1e9);
+        while (CLOCK.getCurrentThreadCpuTime() < untilNs) {
+            Thread.onSpinWait();
+        }
+    }
+
+    @Test
+    void shouldAttributeCpuTimeSinceTheStartToTheThreadsCategory() throws Exception {
+        CompletableFuture<Double> counted = new CompletableFuture<>();
+        Runnable device = () -> {
+            compute(0.5);
+            try (CpuProfile profile = new CpuProfile(() -> List.of(ProcessHandle.current()))) {
+                compute(0.3);
+                counted.complete(profile.seconds().get(CpuCategory.KERNELS));
+            } catch (RuntimeException e) {
+                counted.completeExceptionally(e);
+            }
+        };
+        new Thread(device, "steel-device").start();
+
+        // the kernel counts in ticks of 10 ms, and this thread's own readings count too
+        assertThat(counted.get()).isBetween(0.27, 0.75);
+    }
+
+    @Test
+    void shouldClassifyTruncatedThreadNames() {
+        assertThat(CpuCategory.of("C2 CompilerThre")).isEqualTo(CpuCategory.COMPILERS);
+        assertThat(CpuCategory.of("/dev/shm/steel-")).isEqualTo(CpuCategory.DATA_PLANE);
+        assertThat(CpuCategory.of("steel-worker-pe")).isEqualTo(CpuCategory.ACTORS);
+        assertThat(CpuCategory.of("VM Thread")).isEqualTo(CpuCategory.OTHER);
+    }
+}

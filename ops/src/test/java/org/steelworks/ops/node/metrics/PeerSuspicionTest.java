@@ -1,0 +1,59 @@
+package org.steelworks.ops.node.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Join;
+import org.junit.jupiter.api.Test;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+
+class PeerSuspicionTest {
+    private static ActorTestKit node() {
+        return ActorTestKit.create(
+                "peers",
+                ConfigFactory.parseMap(Map.of(
+                                "pekko.actor.provider",
+                                "cluster",
+                                "pekko.remote.artery.canonical.hostname",
+                                "127.0.0.1",
+                                "pekko.remote.artery.canonical.port",
+                                0,
+                                "pekko.cluster.jmx.multi-mbeans-in-same-jvm",
+                                true))
+                        .withFallback(ConfigFactory.load()));
+    }
+
+    @Test
+    void shouldExportPhiAndRemoteTrafficMetrics() {
+        ActorTestKit firstNode = node();
+        ActorTestKit secondNode = node();
+        try {
+            Meters meters = new Meters();
+            meters.peers(new PeerSuspicion(firstNode.system()));
+            RemoteTraffic.ID.get(firstNode.system()).recordTo(meters);
+            Cluster first = Cluster.get(firstNode.system());
+            first.manager().tell(Join.create(first.selfMember().address()));
+            Cluster.get(secondNode.system())
+                    .manager()
+                    .tell(Join.create(first.selfMember().address()));
+
+            String peer =
+                    Cluster.get(secondNode.system()).selfMember().address().hostPort();
+            await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(meters.scrape(new ClusterSnapshot(
+                            0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(),
+                            List.of())))
+                    .contains("steel_failure_detector_phi{peer=\"" + peer + "\"} ")
+                    .contains("steel_remote_message_bytes_count{direction=\"in\"}")
+                    .contains("steel_serialization_seconds_count{direction=\"out\"}"));
+        } finally {
+            secondNode.shutdownTestKit();
+            firstNode.shutdownTestKit();
+        }
+    }
+}
