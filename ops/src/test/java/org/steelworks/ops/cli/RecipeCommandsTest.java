@@ -220,6 +220,17 @@ class RecipeCommandsTest {
     }
 
     @Test
+    void planKeepsItsJsonFieldsAndNumberTypes() {
+        String json = CliRun.of("plan", recipe, "--workers", 4, "--machines", 2, "--json")
+                .out();
+        String masked = json.replaceAll(": \\d+", ": 0")
+                .replaceAll("\\.\\d+(E-?\\d+)?", ".0")
+                .replaceAll("\"[^\"]*shards\"", "\"shards\"");
+
+        assertThat(Path.of("src/test/resources/replies/plan.json")).hasContent(masked);
+    }
+
+    @Test
     void planCountsParametersAndMemory() throws IOException {
         CliRun run = CliRun.of("plan", recipe, "--workers", 2, "--json");
 

@@ -57,6 +57,14 @@ class CampaignReportTest {
     }
 
     @Test
+    void shouldKeepItsJsonFormat() throws IOException {
+        report("ac", true).write(folder);
+        String json = Files.readString(folder.resolve("campaign.json"));
+
+        assertThat(Path.of("src/test/resources/replies/campaign.json")).hasContent(json);
+    }
+
+    @Test
     void shouldNotBeExactIfHashOrLedgerDiffers() {
         assertThat(report("ab", true).exact()).isTrue();
         assertThat(report("ac", true).exact()).isFalse();
