@@ -1,24 +1,22 @@
 package org.steelworks.ops.cli.recipe;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.json.Mappers;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelException;
-import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.plan.NetworkPlan;
@@ -145,12 +143,11 @@ public final class PlanCommand implements Callable<Integer> {
         }
         Workload workload = Workload.of(run);
         Optional<GpuBudget> gpu = run.train().device() == TrainSpec.Device.CUDA ? gpu() : Optional.empty();
-        ObjectNode plan = plan(run.withSteps(workload.steps()), workload, layout, gpu);
         boolean encoded = dir != null && run.kind().isFineTuning() && run.fork() == null;
         SourcePasses passes = encoded ? TuningRun.passes(run, dir) : RecipePasses.of(resolved, workload);
-        put(plan.putArray("sources"), passes);
+        PlanReport plan = plan(run.withSteps(workload.steps()), workload, layout, gpu, passes);
         if (json) {
-            spec.commandLine().getOut().println(plan.toPrettyString());
+            spec.commandLine().getOut().println(Mappers.JSON.valueToTree(plan).toPrettyString());
         } else {
             PlanText.print(spec.commandLine().getOut(), plan, passes.lines());
         }
@@ -165,7 +162,7 @@ public final class PlanCommand implements Callable<Integer> {
         List<String> shortages = shortages(plan, layout.onHost());
         gpu.flatMap(WorkerNeeds.onGpu(run, workload.longest())::shortage).ifPresent(shortages::add);
         shortages.forEach(shortage -> spec.commandLine().getErr().println("does not fit: " + shortage));
-        if (shortages.isEmpty()) {
+        if (shortages.isEmpty() && plan.oneWorkerFewer() != null) {
             warnOfLoss(plan, layout);
         }
         if (!missing.isEmpty()) {
@@ -174,32 +171,28 @@ public final class PlanCommand implements Callable<Integer> {
         return shortages.isEmpty() ? 0 : CommandFailure.FAILED;
     }
 
-    private static void put(ArrayNode sources, SourcePasses passes) {
-        for (SourcePasses.Passes source : passes.sources()) {
-            sources.addObject()
-                    .put("path", source.path())
-                    .put("samples", source.samples() == 0 ? null : Long.valueOf(source.samples()))
-                    .put("passes", source.passes() == 0 ? null : Double.valueOf(source.passes()));
-        }
+    private static PlanReport.Source source(SourcePasses.Passes source) {
+        return new PlanReport.Source(
+                source.path(),
+                source.samples() == 0 ? null : source.samples(),
+                source.passes() == 0 ? null : source.passes());
     }
 
-    /** @param perWorkerPointer JSON pointer to the bytes of one worker */
-    private static long hostBytes(ObjectNode plan, String perWorkerPointer, int workers) {
-        JsonNode memory = plan.path("memory_per_worker");
-        // the workers of a machine share the reference or frozen weights
-        long sharedBytes = memory.path("reference").asLong()
-                + memory.path("frozen_weights").asLong();
-        return plan.at(perWorkerPointer).asLong() * workers - sharedBytes * (workers - 1);
+    /** The workers of a machine share one copy of the reference model or the frozen weights. */
+    private static long hostBytes(PlanReport plan, long workerBytes, int workers) {
+        Map<String, Long> memory = plan.memoryPerWorker();
+        long shared = memory.getOrDefault("reference", 0L) + memory.getOrDefault("frozen_weights", 0L);
+        return workerBytes * workers - shared * (workers - 1);
     }
 
     /**
      * Warns if memory would run out after a worker is lost, when the others take over its optimizer state and leaves.
      */
-    private void warnOfLoss(ObjectNode plan, Layout layout) {
+    private void warnOfLoss(PlanReport plan, Layout layout) {
         int localWorkers = Math.min(layout.onHost(), layout.workers() - 1);
-        long needed = hostBytes(plan, "/one_worker_fewer/memory_bytes", localWorkers);
+        long needed = hostBytes(plan, plan.oneWorkerFewer().memoryBytes(), localWorkers);
         long available = MachineFacts.read().memoryBytes();
-        if (localWorkers > 0 && needed > available && plan.has("pace")) {
+        if (needed > available && plan.pace() != null) {
             spec.commandLine()
                     .getErr()
                     .println("warning: after the loss of a worker, those on this machine need up to "
@@ -209,12 +202,12 @@ public final class PlanCommand implements Callable<Integer> {
     }
 
     /** @param localWorkers the number of workers on this machine */
-    private static List<String> shortages(ObjectNode plan, int localWorkers) {
+    private static List<String> shortages(PlanReport plan, int localWorkers) {
         List<String> shortages = new ArrayList<>();
-        long needed = hostBytes(plan, "/memory_per_worker/total", localWorkers);
+        long needed = hostBytes(plan, plan.memoryPerWorker().get("total"), localWorkers);
         long available = MachineFacts.read().memoryBytes();
         // a machine that lacks the recipe's device is not the one that will train
-        if (needed > available && plan.has("pace")) {
+        if (needed > available && plan.pace() != null) {
             shortages.add(localWorkers + " workers need " + PlanText.size(needed) + ", this machine has "
                     + PlanText.size(available)
                     + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
@@ -234,7 +227,8 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    private ObjectNode plan(RunSpec.Training run, Workload workload, Layout layout, Optional<GpuBudget> gpu)
+    private PlanReport plan(
+            RunSpec.Training run, Workload workload, Layout layout, Optional<GpuBudget> gpu, SourcePasses passes)
             throws IOException {
         int workers = layout.workers();
         ParameterTable table = ParameterTable.of(run.model().spec());
@@ -242,141 +236,147 @@ public final class PlanCommand implements Callable<Integer> {
         int replicas = Math.min(run.cluster().replicas(), workers);
         long free = gpu.map(GpuBudget::freeBytes).orElse(0L);
         WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.longest(), free);
-        MemoryPlan memory = needs.host();
-        ObjectNode plan = JsonNodeFactory.instance.objectNode();
-        plan.put("parameters", table.base().elements());
-        if (table.spec().hasLora()) {
-            plan.put("trained_parameters", table.elements());
-        }
-        plan.put("buckets", BucketPlan.of(table).buckets().size());
-        plan.put("workers", workers).put("replicas", replicas).put("leaves", train.leaves());
-        int rows = run.objective() == null ? 1 : run.objective().rows();
-        long tokensPerStep = (long) train.globalBatch() * rows * run.data().sequenceLength();
-        if (run.objective() != null) {
-            plan.put("rows_per_step", (long) train.globalBatch() * rows);
-            plan.put("longest_row", run.data().sequenceLength());
-            plan.put("mean_padded_row", workload.length()).put("longest_padded_row", workload.longest());
-        }
-        plan.put("steps", train.steps()).put("tokens_per_step", tokensPerStep);
-        plan.put("tokens", Math.multiplyExact(tokensPerStep, train.steps()));
-        ObjectNode parts = plan.putObject("memory_per_worker")
-                .put("master_weights", memory.masterWeights())
-                .put("compute_weights", memory.computeWeights())
-                .put("gradients", memory.gradients())
-                .put("inbox", memory.inbox());
-        if (memory.reference() > 0) {
-            parts.put(table.spec().hasLora() ? "frozen_weights" : "reference", memory.reference());
-        }
-        parts.put("moments", memory.moments())
-                .put("snapshots", memory.snapshots())
-                .put("activations", memory.activations())
-                .put("fragments", memory.fragments())
-                .put("process", memory.process())
-                .put("total", memory.total());
-        if (train.device() == TrainSpec.Device.CUDA) {
-            DevicePlan device = needs.device();
-            plan.putObject("device_memory_per_worker")
-                    .put("weights", device.weights())
-                    .put("gradients", device.gradients())
-                    .put("activations", device.activations())
-                    .put("total", device.total());
-            gpu.ifPresent(
-                    card -> plan.put("device_memory_bytes", card.totalBytes()).put("device_free_bytes", free));
-            plan.put("partial_sums_on_host", needs.offloadsSums());
-        }
-        plan.put("leaves_per_worker", needs.leaves());
-        if (workers > 1) {
-            oneFewer(plan, workers, needs, WorkerNeeds.of(run, workers - 1, workload.longest(), free));
-        }
+        boolean lora = table.spec().hasLora();
+        int length = run.data().sequenceLength();
+        long rows = (long) train.globalBatch()
+                * (run.objective() == null ? 1 : run.objective().rows());
+        long tokens = Math.multiplyExact(rows * length, train.steps());
         long checkpoint = table.elements() * STATE_BYTES;
-        NetworkPlan network = machines > 1 ? network(plan, run, layout) : null;
+        NetworkPlan network = machines > 1 ? measureNetwork(layout) : null;
+        List<PlanReport.Scaling> scaling = null;
+        PlanReport.Pace pace = null;
+        String paceUnknown = null;
         try {
             PaceProbe probe = new PaceProbe(run, workload, layout.onHost());
-            PacePlan pace = probe.plan(layout, network);
-            if (network != null) {
-                scaling(plan, probe, layout, network);
-            }
-            plan.putObject("pace")
-                    .put("tokens_per_second", pace.tokensPerSecond())
-                    .put("step_seconds", pace.stepSeconds())
-                    .put("validation_seconds", pace.validationSeconds())
-                    .put("total_seconds", pace.totalSeconds())
-                    .put(
-                            "overhead_seconds",
-                            OverheadPlan.seconds(
-                                    memory.total(),
-                                    checkpoint,
-                                    train.steps(),
-                                    run.checkpoint().everySteps()));
+            PacePlan time = probe.plan(layout, network);
+            scaling = network == null ? null : scaling(probe, layout, network);
+            double overhead = OverheadPlan.seconds(
+                    needs.host().total(),
+                    checkpoint,
+                    train.steps(),
+                    run.checkpoint().everySteps());
+            pace = new PlanReport.Pace(
+                    time.tokensPerSecond(),
+                    time.stepSeconds(),
+                    time.validationSeconds(),
+                    time.totalSeconds(),
+                    overhead);
         } catch (DeviceMissingException e) {
-            plan.put("pace_unknown", e.getMessage());
+            paceUnknown = e.getMessage();
         } catch (KernelException e) {
             if (train.device() != TrainSpec.Device.CUDA) {
                 throw e;
             }
-            plan.put("pace_unknown", "the GPU cannot compute a micro-batch: " + e.getMessage());
+            paceUnknown = "the GPU cannot compute a micro-batch: " + e.getMessage();
         }
-        plan.put("checkpoint_bytes", checkpoint);
-        double minutes = plan.path("pace").path("total_seconds").asDouble(Double.POSITIVE_INFINITY) / 60;
-        long keepEvery = run.checkpoint().keepEvery();
-        long permanent = keepEvery == 0 ? 0 : run.train().steps() / keepEvery;
-        plan.put(
-                "checkpoints_bytes",
-                checkpoint
-                        * (permanent
-                                + run.checkpoint().keep()
-                                + 1L
-                                + run.checkpoint().timedKept(minutes)));
-        return plan;
+        return new PlanReport(
+                table.base().elements(),
+                lora ? table.elements() : null,
+                BucketPlan.of(table).buckets().size(),
+                workers,
+                replicas,
+                train.leaves(),
+                run.objective() == null
+                        ? null
+                        : new PlanReport.Rows(rows, length, workload.length(), workload.longest()),
+                train.steps(),
+                rows * length,
+                tokens,
+                hostMemory(needs.host(), lora),
+                train.device() == TrainSpec.Device.CUDA ? gpuMemory(needs, gpu) : null,
+                needs.leaves(),
+                workers > 1
+                        ? oneFewer(workers, needs, WorkerNeeds.of(run, workers - 1, workload.longest(), free))
+                        : null,
+                network == null ? null : traffic(run, layout, network),
+                scaling,
+                pace,
+                paceUnknown,
+                checkpoint,
+                checkpoint * checkpointsOnDisk(run, pace),
+                passes.sources().stream().map(PlanCommand::source).toList());
     }
 
-    /** Adds the estimates for running with one worker fewer. */
-    private static void oneFewer(ObjectNode plan, int workers, WorkerNeeds before, WorkerNeeds after) {
-        ObjectNode fewer = plan.putObject("one_worker_fewer")
-                .put("workers", workers - 1)
-                .put("leaves_per_worker", after.leaves())
-                .put("memory_bytes", after.host().total())
-                .put(
-                        "spare_recommended",
-                        after.leaves() >= SPARE_THRESHOLD * before.leaves()
-                                || (after.offloadsSums() && !before.offloadsSums()));
-        if (after.device() != null) {
-            fewer.put("device_memory_bytes", after.device().total()).put("partial_sums_on_host", after.offloadsSums());
+    private static long checkpointsOnDisk(RunSpec.Training run, PlanReport.Pace pace) {
+        double minutes = pace == null ? Double.POSITIVE_INFINITY : pace.totalSeconds() / 60;
+        long keepEvery = run.checkpoint().keepEvery();
+        long permanent = keepEvery == 0 ? 0 : run.train().steps() / keepEvery;
+        return permanent + run.checkpoint().keep() + 1L + run.checkpoint().timedKept(minutes);
+    }
+
+    private static Map<String, Long> hostMemory(MemoryPlan memory, boolean lora) {
+        Map<String, Long> parts = new LinkedHashMap<>();
+        parts.put("master_weights", memory.masterWeights());
+        parts.put("compute_weights", memory.computeWeights());
+        parts.put("gradients", memory.gradients());
+        parts.put("inbox", memory.inbox());
+        if (memory.reference() > 0) {
+            parts.put(lora ? "frozen_weights" : "reference", memory.reference());
         }
+        parts.put("moments", memory.moments());
+        parts.put("snapshots", memory.snapshots());
+        parts.put("activations", memory.activations());
+        parts.put("fragments", memory.fragments());
+        parts.put("process", memory.process());
+        parts.put("total", memory.total());
+        return parts;
+    }
+
+    private static PlanReport.Gpu gpuMemory(WorkerNeeds needs, Optional<GpuBudget> gpu) {
+        Map<String, Long> parts = new LinkedHashMap<>();
+        parts.put("weights", needs.device().weights());
+        parts.put("gradients", needs.device().gradients());
+        parts.put("activations", needs.device().activations());
+        parts.put("total", needs.device().total());
+        return new PlanReport.Gpu(
+                parts,
+                gpu.map(GpuBudget::totalBytes).orElse(null),
+                gpu.map(GpuBudget::freeBytes).orElse(null),
+                needs.offloadsSums());
+    }
+
+    private static PlanReport.OneFewer oneFewer(int workers, WorkerNeeds before, WorkerNeeds after) {
+        return new PlanReport.OneFewer(
+                workers - 1,
+                after.leaves(),
+                after.host().total(),
+                after.leaves() >= SPARE_THRESHOLD * before.leaves() || (after.offloadsSums() && !before.offloadsSums()),
+                after.device() == null ? null : after.device().total(),
+                after.device() == null ? null : after.offloadsSums());
     }
 
     private Optional<GpuBudget> gpu() {
         return gpuMemory == null ? GpuProbe.find() : Optional.of(GpuBudget.ofSize((long) (gpuMemory * (1L << 30))));
     }
 
-    /** Measures the data plane, and adds a step's traffic between machines. */
-    private NetworkPlan network(ObjectNode plan, RunSpec.Training run, Layout layout) throws IOException {
+    private NetworkPlan measureNetwork(Layout layout) throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
         int threads = layout.perMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);
-        NetworkPlan network =
-                new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
-        TrafficPlan traffic = layout.traffic(run);
-        plan.putObject("network")
-                .put("machines", machines)
-                .put("reduce_dtype", run.train().reduceDtype().key())
-                .put("link_bytes_per_second", link.bytesPerSecond())
-                .put("data_plane_bytes_per_second", network.dataPlaneBytesPerSecond())
-                .put("gradient_bytes", traffic.gradients())
-                .put("result_bytes", traffic.results())
-                .put("all_bytes", traffic.all())
-                .put("step_seconds", network.seconds(traffic));
-        return network;
+        return new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
     }
 
-    /** Adds the step time with one machine, and with half, as many and twice as many as planned. */
-    private void scaling(ObjectNode plan, PaceProbe probe, Layout layout, NetworkPlan network) {
-        ArrayNode rows = plan.putArray("scaling");
-        IntStream.of(1, machines / 2, machines, 2 * machines).distinct().forEach(count -> {
-            Layout other = count == machines ? layout : layout.withMachines(count);
-            rows.addObject()
-                    .put("machines", count)
-                    .put("workers", other.workers())
-                    .put("step_seconds", probe.plan(other, network).stepSeconds());
-        });
+    private PlanReport.Network traffic(RunSpec.Training run, Layout layout, NetworkPlan network) {
+        TrafficPlan traffic = layout.traffic(run);
+        return new PlanReport.Network(
+                machines,
+                run.train().reduceDtype().key(),
+                link.bytesPerSecond(),
+                network.dataPlaneBytesPerSecond(),
+                traffic.gradients(),
+                traffic.results(),
+                traffic.all(),
+                network.seconds(traffic));
+    }
+
+    /** The step time with one machine, and with half, as many and twice as many as planned. */
+    private List<PlanReport.Scaling> scaling(PaceProbe probe, Layout layout, NetworkPlan network) {
+        return IntStream.of(1, machines / 2, machines, 2 * machines)
+                .distinct()
+                .mapToObj(count -> count == machines ? layout : layout.withMachines(count))
+                .map(other -> new PlanReport.Scaling(
+                        other.machines(),
+                        other.workers(),
+                        probe.plan(other, network).stepSeconds()))
+                .toList();
     }
 }
