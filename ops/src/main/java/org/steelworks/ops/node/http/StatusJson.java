@@ -1,8 +1,6 @@
 package org.steelworks.ops.node.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
 import java.util.HashMap;
@@ -11,7 +9,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.json.Mappers;
+import org.steelworks.core.json.SnakeCase;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.AlertMessages;
@@ -24,51 +25,111 @@ import org.steelworks.ops.node.status.StatusChange;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.run.files.ReasonJson;
 
-/** Converts status objects to the API's JSON: snake-case fields, lowercase states and ISO 8601 times. */
+/**
+ * The API's status replies: snake-case fields, lowercase states and ISO 8601 times. Objects with a reason
+ * are built as trees, because {@link ReasonJson} adds a varying set of fields to them.
+ */
 final class StatusJson {
-    private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
-
     private StatusJson() {}
+
+    @SnakeCase
+    record Status(
+            List<Member> members,
+            List<Worker> workers,
+            List<ObjectNode> jobs,
+            List<ObjectNode> attention,
+            List<Node> nodes,
+            List<MissingNode> missingNodes) {}
+
+    record Member(String address, List<String> roles, String status) {}
+
+    @SnakeCase
+    record Worker(
+            String id,
+            String node,
+            long pid,
+            String device,
+            String job,
+            String state,
+            long step,
+            long generation,
+            int restarts,
+            String lastFailure) {}
+
+    @SnakeCase
+    record Node(
+            String name,
+            String time,
+            int cores,
+            Double busy,
+            long memoryBytes,
+            long memoryFreeBytes,
+            String version,
+            String build,
+            double clockAheadSeconds,
+            Hardware processors,
+            List<Disk> disks,
+            List<Device> devices,
+            String address,
+            boolean otherBuild) {}
+
+    @SnakeCase
+    record Hardware(boolean cpuBf16, int gpus, int gpuCapability, long gpuMemoryBytes) {}
+
+    @SnakeCase
+    record Disk(String path, long bytes, long freeBytes) {}
+
+    @SnakeCase
+    record Device(String name, double busy, long memoryBytes, long memoryUsedBytes) {}
+
+    record MissingNode(String name, String address, String status, String since, List<String> roles) {}
+
+    @SnakeCase
+    record Actor(
+            String path,
+            String role,
+            String node,
+            String state,
+            long mailbox,
+            int restarts,
+            String lastProgress,
+            String lastFailure) {}
+
+    record Change(String name, Object value) {}
 
     /** The output of {@code steel status --json}. Its fields are a stable contract. */
     static ObjectNode status(ClusterSnapshot snapshot) {
-        ObjectNode root = JSON.objectNode();
-        root.set("members", members(snapshot.members()));
-        ArrayNode workers = root.putArray("workers");
-        for (WorkerView worker : snapshot.workers()) {
-            workers.add(worker(worker));
-        }
-        ArrayNode jobs = root.putArray("jobs");
-        for (JobView job : snapshot.jobs()) {
-            ObjectNode summary = jobs.addObject()
-                    .put("id", job.id().value())
-                    .put("kind", job.kind())
-                    .put("state", lowercaseName(job.state()))
-                    .put("reason", job.reason())
-                    .put("step", job.step())
-                    .put("steps", job.steps())
-                    .put("seconds_left", secondsLeft(snapshot, job))
-                    .put("workers", job.workers())
-                    .put("generation", job.generation())
-                    .put("lost_steps", job.lostSteps());
-            ReasonJson.put(summary, job.cause());
-        }
-        root.set("attention", alerts(snapshot.alerts()));
-        ArrayNode nodes = root.putArray("nodes");
-        snapshot.nodes().forEach(node -> nodes.add(node(node)));
-        addAddressesAndBuilds(snapshot, nodes);
-        ArrayNode missing = root.putArray("missing_nodes");
-        for (KnownNode node : snapshot.missing()) {
-            ObjectNode entry = missing.addObject()
-                    .put("name", node.name())
-                    .put("address", node.address())
-                    .put("status", lowercaseName(node.state()))
-                    .put("since", node.sinceMs() == 0 ? null : time(node.sinceMs()));
-            node.roles().forEach(entry.putArray("roles")::add);
-        }
-        return root;
+        Map<String, String> addresses = new HashMap<>();
+        snapshot.members().forEach(member -> addresses.put(member.node(), member.address()));
+        Set<String> otherBuilds = BuildRule.others(snapshot.members(), snapshot.nodes());
+        return Mappers.JSON.valueToTree(new Status(
+                map(snapshot.members(), StatusJson::member),
+                map(snapshot.workers(), StatusJson::worker),
+                map(snapshot.jobs(), job -> summary(snapshot, job)),
+                map(snapshot.alerts(), StatusJson::alert),
+                map(
+                        snapshot.nodes(),
+                        node -> node(node, addresses.get(node.node()), otherBuilds.contains(node.node()))),
+                map(snapshot.missing(), StatusJson::missing)));
+    }
+
+    private static ObjectNode summary(ClusterSnapshot snapshot, JobView job) {
+        ObjectNode summary = Mappers.JSON
+                .createObjectNode()
+                .put("id", job.id().value())
+                .put("kind", job.kind())
+                .put("state", lowercaseName(job.state()))
+                .put("reason", job.reason())
+                .put("step", job.step())
+                .put("steps", job.steps())
+                .put("seconds_left", secondsLeft(snapshot, job))
+                .put("workers", job.workers())
+                .put("generation", job.generation())
+                .put("lost_steps", job.lostSteps());
+        return ReasonJson.put(summary, job.cause());
     }
 
     private static Double secondsLeft(ClusterSnapshot snapshot, JobView job) {
@@ -76,89 +137,64 @@ final class StatusJson {
         return run == null ? null : run.secondsLeft(job);
     }
 
-    private static ArrayNode alerts(List<Alert> alerts) {
-        ArrayNode out = JSON.arrayNode();
-        for (Alert alert : alerts) {
-            ObjectNode entry = out.addObject()
-                    .put("kind", alert.kind().key())
-                    .put("severity", lowercaseName(alert.kind().severity()))
-                    .put("subject", alert.subject())
-                    .put("since", time(alert.sinceMs()))
-                    .put("message", AlertMessages.ENGLISH.sentence(alert))
-                    .put("reason", alert.detail().english())
-                    .put("hint", AlertMessages.ENGLISH.advice(alert));
-            ReasonJson.put(entry, alert.detail());
-        }
-        return out;
+    private static ObjectNode alert(Alert alert) {
+        ObjectNode entry = Mappers.JSON
+                .createObjectNode()
+                .put("kind", alert.kind().key())
+                .put("severity", lowercaseName(alert.kind().severity()))
+                .put("subject", alert.subject())
+                .put("since", time(alert.sinceMs()))
+                .put("message", AlertMessages.ENGLISH.sentence(alert))
+                .put("reason", alert.detail().english())
+                .put("hint", AlertMessages.ENGLISH.advice(alert));
+        return ReasonJson.put(entry, alert.detail());
     }
 
-    private static ObjectNode node(NodeFigures figures) {
-        ObjectNode node = JSON.objectNode()
-                .put("name", figures.node())
-                .put("time", time(figures.atMs()))
-                .put("cores", figures.cores())
-                .put("busy", figures.busy())
-                .put("memory_bytes", figures.memoryTotal())
-                .put("memory_free_bytes", figures.memoryFree())
-                .put("version", figures.version())
-                .put("build", figures.build())
-                .put("clock_ahead_seconds", figures.clockAheadMs() / 1000.0);
-        node.putObject("processors")
-                .put("cpu_bf16", figures.processors().cpuBf16())
-                .put("gpus", figures.processors().gpus())
-                .put("gpu_capability", figures.processors().gpuCapability())
-                .put("gpu_memory_bytes", figures.processors().gpuMemory());
-        ArrayNode disks = node.putArray("disks");
-        figures.disks().forEach(disk -> disks.addObject()
-                .put("path", disk.path())
-                .put("bytes", disk.total())
-                .put("free_bytes", disk.free()));
-        ArrayNode devices = node.putArray("devices");
-        figures.devices().forEach(device -> devices.addObject()
-                .put("name", device.name())
-                .put("busy", device.busy())
-                .put("memory_bytes", device.memoryTotal())
-                .put("memory_used_bytes", device.memoryUsed()));
-        return node;
+    private static Node node(NodeFigures node, String address, boolean otherBuild) {
+        Processors hardware = node.processors();
+        return new Node(
+                node.node(),
+                time(node.atMs()),
+                node.cores(),
+                node.busy(),
+                node.memoryTotal(),
+                node.memoryFree(),
+                node.version(),
+                node.build(),
+                node.clockAheadMs() / 1000.0,
+                new Hardware(hardware.cpuBf16(), hardware.gpus(), hardware.gpuCapability(), hardware.gpuMemory()),
+                map(node.disks(), disk -> new Disk(disk.path(), disk.total(), disk.free())),
+                map(node.devices(), gpu -> new Device(gpu.name(), gpu.busy(), gpu.memoryTotal(), gpu.memoryUsed())),
+                address,
+                otherBuild);
     }
 
-    /** Adds each node's member address, and whether its build differs from the control node's. */
-    private static void addAddressesAndBuilds(ClusterSnapshot snapshot, ArrayNode nodes) {
-        Map<String, String> addresses = new HashMap<>();
-        snapshot.members().forEach(member -> addresses.put(member.node(), member.address()));
-        Set<String> otherBuilds = BuildRule.others(snapshot.members(), snapshot.nodes());
-        for (JsonNode node : nodes) {
-            String name = node.path("name").textValue();
-            ((ObjectNode) node).put("address", addresses.get(name)).put("other_build", otherBuilds.contains(name));
-        }
+    private static MissingNode missing(KnownNode node) {
+        String since = node.sinceMs() == 0 ? null : time(node.sinceMs());
+        return new MissingNode(node.name(), node.address(), lowercaseName(node.state()), since, node.roles());
     }
 
-    private static ArrayNode members(List<ClusterView.Member> members) {
-        ArrayNode out = JSON.arrayNode();
-        for (ClusterView.Member member : members) {
-            ObjectNode node = out.addObject().put("address", member.address());
-            member.roles().forEach(node.putArray("roles")::add);
-            node.put("status", member.reachable() ? member.status() : "unreachable");
-        }
-        return out;
+    private static Member member(ClusterView.Member member) {
+        return new Member(member.address(), member.roles(), member.reachable() ? member.status() : "unreachable");
     }
 
-    private static ObjectNode worker(WorkerView worker) {
-        return JSON.objectNode()
-                .put("id", worker.id())
-                .put("node", worker.node())
-                .put("pid", worker.pid())
-                .put("device", worker.device())
-                .put("job", worker.job())
-                .put("state", lowercaseName(worker.state()))
-                .put("step", worker.step())
-                .put("generation", worker.generation())
-                .put("restarts", worker.restarts())
-                .put("last_failure", Objects.toString(worker.lastFailure(), null));
+    private static Worker worker(WorkerView worker) {
+        return new Worker(
+                worker.id(),
+                worker.node(),
+                worker.pid(),
+                worker.device(),
+                worker.job(),
+                lowercaseName(worker.state()),
+                worker.step(),
+                worker.generation(),
+                worker.restarts(),
+                Objects.toString(worker.lastFailure(), null));
     }
 
     static ObjectNode job(JobView job) {
-        ObjectNode node = JSON.objectNode()
+        ObjectNode node = Mappers.JSON
+                .createObjectNode()
                 .put("id", job.id().value())
                 .put("name", job.name())
                 .put("kind", job.kind())
@@ -195,26 +231,24 @@ final class StatusJson {
     }
 
     static ObjectNode actors(ClusterSnapshot snapshot) {
-        ObjectNode root = JSON.objectNode();
-        ArrayNode actors = root.putArray("actors");
-        snapshot.actors().forEach(actor -> actors.add(actor(actor)));
-        return root;
+        return Mappers.JSON.valueToTree(Map.of("actors", map(snapshot.actors(), StatusJson::actor)));
     }
 
-    private static ObjectNode actor(ActorView actor) {
-        return JSON.objectNode()
-                .put("path", actor.path())
-                .put("role", actor.role())
-                .put("node", actor.node())
-                .put("state", lowercaseName(actor.state()))
-                .put("mailbox", actor.mailbox())
-                .put("restarts", actor.restarts())
-                .put("last_progress", actor.progressMs() == 0 ? null : time(actor.progressMs()))
-                .put("last_failure", actor.lastFailure());
+    private static Actor actor(ActorView actor) {
+        return new Actor(
+                actor.path(),
+                actor.role(),
+                actor.node(),
+                lowercaseName(actor.state()),
+                actor.mailbox(),
+                actor.restarts(),
+                actor.progressMs() == 0 ? null : time(actor.progressMs()),
+                actor.lastFailure());
     }
 
     static ObjectNode event(RunEvent event) {
-        ObjectNode node = JSON.objectNode()
+        ObjectNode node = Mappers.JSON
+                .createObjectNode()
                 .put("time", time(event.timeMs()))
                 .put("job", event.job())
                 .put("type", event.type())
@@ -227,8 +261,7 @@ final class StatusJson {
     }
 
     static JsonNode change(StatusChange change) {
-        ObjectNode root = JSON.objectNode().put("name", change.name());
-        JsonNode value = null;
+        Object value = null;
         if (change.value() instanceof WorkerView worker) {
             value = worker(worker);
         } else if (change.value() instanceof ActorView actor) {
@@ -239,11 +272,14 @@ final class StatusJson {
             value = event(event);
         } else if (change.value() instanceof List<?> all) {
             value = change.subject() == StatusChange.Subject.ATTENTION
-                    ? alerts(all.stream().map(Alert.class::cast).toList())
-                    : members(all.stream().map(ClusterView.Member.class::cast).toList());
+                    ? map(all, item -> alert((Alert) item))
+                    : map(all, item -> member((ClusterView.Member) item));
         }
-        root.set("value", value);
-        return root;
+        return Mappers.JSON.valueToTree(new Change(change.name(), value));
+    }
+
+    private static <T, R> List<R> map(List<T> items, Function<T, R> convert) {
+        return items.stream().map(convert).toList();
     }
 
     private static String lowercaseName(Enum<?> state) {
