@@ -86,7 +86,7 @@ Python, shell and JavaScript files. --goldens adds the tests that compare with t
          Takes less than 20 minutes on 2 cores.
 --cuda   installs PyTorch for CUDA (5 GB, once), and tests training, eval and serve on a stand-in for a GPU. It checks
          values, calls and memory, but not speed. STEEL_CUDA_VENV may name a virtual environment that has PyTorch.
---fault  runs the tests of fault N in docs/internals/faults.md.'
+--fault  runs the tests of fault N in docs/internals/fault-tests.md.'
     while [ $# -gt 0 ]; do
         case $1 in
             --goldens)
@@ -115,7 +115,7 @@ Python, shell and JavaScript files. --goldens adds the tests that compare with t
                 shift
                 ;;
             --fault)
-                [ $# -ge 2 ] || fail "--fault needs a number of docs/internals/faults.md" 2
+                [ $# -ge 2 ] || fail "--fault needs a number of docs/internals/fault-tests.md" 2
                 mode=fault fault=$2
                 shift 2
                 ;;
@@ -234,7 +234,7 @@ long_tests() {
 
 # Classes and methods whose @Faults has the number. Those of LabFaults are run by FailureMatrixSystemTest.
 fault_tests() {
-    case $fault in '' | *[!0-9]*) fail "--fault $fault: give a number of docs/internals/faults.md" 2 ;; esac
+    case $fault in '' | *[!0-9]*) fail "--fault $fault: give a number of docs/internals/fault-tests.md" 2 ;; esac
     # shellcheck disable=SC2016
     found=$(cd "$home" && grep -rl '^ *@Faults(' -- */src/test/java | xargs awk -v fault="$fault" '
         /^ *@Faults\(/ { marked = $0 ~ "[^0-9]" fault "[^0-9]" }
@@ -245,7 +245,7 @@ fault_tests() {
             else if ($1 == "void") test = test "#" substr($2, 1, index($2, "(") - 1)
             print path[1], test
         }')
-    [ -n "$found" ] || fail "--fault $fault: docs/internals/faults.md has no such fault" 4
+    [ -n "$found" ] || fail "--fault $fault: docs/internals/fault-tests.md has no such fault" 4
     maven_tests -pl "$(printf '%s\n' "$found" | cut -d' ' -f1 | sort -u | paste -sd,)" -am \
         "-Dtest=$(printf '%s\n' "$found" | cut -d' ' -f2 | sort -u | paste -sd,)" -Dsurefire.failIfNoSpecifiedTests=false \
         "-Dsteel.faults=$fault" "$@" test

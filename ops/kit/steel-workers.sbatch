@@ -1,5 +1,5 @@
 #!/bin/sh
-# Adds the machines of a Slurm allocation to a cluster as workers; see docs/guides/installation.md.
+# Adds the machines of a Slurm allocation to a cluster as workers; see docs/guides/fleets.md.
 #   steel cert invite --uses 4 --expires 12h
 #   sbatch --nodes 4 --gpus-per-node 8 --time 8:00:00 steel-workers.sbatch INVITATION [options of steel node]
 # Every machine must see the invitation and the steel command. These variables are optional:

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that every numbered fault has a row in docs/internals/faults.md, and a test annotated with its number. */
+/** Checks that every numbered fault has a row in docs/internals/fault-tests.md, and a test annotated with its number. */
 class FailureMatrixTest {
     private static final List<Integer> ALL =
             IntStream.rangeClosed(1, 71).boxed().toList();
@@ -23,7 +23,7 @@ class FailureMatrixTest {
 
     @Test
     void shouldHaveARowForEachFault() throws IOException {
-        assertThat(numbers(ROW, HOME.resolve("docs/internals/faults.md"))).containsExactlyElementsOf(ALL);
+        assertThat(numbers(ROW, HOME.resolve("docs/internals/fault-tests.md"))).containsExactlyElementsOf(ALL);
     }
 
     @Test

@@ -20,7 +20,7 @@ import org.steelworks.core.testkit.Faults;
 
 /**
  * Injects the {@link LabFaults} one by one into a run in a lab with default settings. The run must be bit-identical to
- * a fault-free run. Prints the timings for docs/internals/faults.md.
+ * a fault-free run. Prints the timings for docs/internals/fault-tests.md.
  *
  * <p>{@code -Dsteel.faults=12,35} selects rows of the fault table, and {@code all} selects every row.
  *

@@ -85,7 +85,7 @@ class ManualTest {
 
     @ParameterizedTest
     @CsvSource({
-        "docs/guides/fine-tuning.md, capitals.yaml",
+        "docs/guides/fine-tuning-recipes.md, capitals.yaml",
         "docs/guides/pretraining.md, own-text.yaml",
         "docs/guides/tutorial.md, tutorial.yaml"
     })

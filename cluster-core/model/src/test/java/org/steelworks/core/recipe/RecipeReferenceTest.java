@@ -18,7 +18,7 @@ class RecipeReferenceTest {
         ReferencePage page = new ReferencePage("Recipe keys");
         page.paragraph("A recipe is a YAML file, and a dot in a key stands for nesting. Paths are relative to the file."
                 + " `--set key=value` overrides a key. An unknown key is refused with its line and the nearest known key."
-                + " The guides to [pretraining](../guides/pretraining.md) and [fine-tuning](../guides/fine-tuning.md)"
+                + " The guides to [pretraining](../guides/pretraining.md) and [fine-tuning](../guides/fine-tuning-recipes.md)"
                 + " explain how to choose the values.");
         Map<String, List<RecipeKey>> sections = RecipeKeys.all().stream()
                 .collect(Collectors.groupingBy(RecipeReferenceTest::section, LinkedHashMap::new, Collectors.toList()));

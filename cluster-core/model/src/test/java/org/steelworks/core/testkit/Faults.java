@@ -6,7 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The rows of docs/internals/faults.md that a test causes. {@code steel test --fault N} finds the test by this
+ * The rows of docs/internals/fault-tests.md that a test causes. {@code steel test --fault N} finds the test by this
  * annotation, which must be on one line.
  */
 @Retention(RetentionPolicy.RUNTIME)

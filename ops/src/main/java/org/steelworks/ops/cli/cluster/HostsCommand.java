@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
             "    node-1: {address: ops@10.0.0.1}",
             "    gpu-2: {address: ops@10.0.0.2}",
             "",
-            "docs/guides/installation.md describes the other keys, and the systemd unit that start and"
+            "docs/guides/fleets.md describes the other keys, and the systemd unit that start and"
                     + " stop control."
         })
 public final class HostsCommand implements Runnable {
