@@ -14,7 +14,7 @@ public final class MacroExpansion {
     private static final String COMMAND = "\\newcommand";
     private static final String DEFINITION = "\\def";
 
-    /** The work limit, in passes over the whole text. Short texts get {@link #MIN_WORK_LIMIT} instead. */
+    /** The work limit, in passes through the whole text. Short texts get {@link #MIN_WORK_LIMIT} instead. */
     private static final int MAX_PASSES = 1024;
 
     private static final long MIN_WORK_LIMIT = 1 << 26;

@@ -23,7 +23,7 @@ public final class UnicodeRepair {
     /** A longer line is repaired in pieces of this many code points. */
     static final int MAX_SEGMENT_LENGTH = 1_000_000;
 
-    /** The limit on passes over a segment that keeps changing, for example because of nested character references. */
+    /** The limit on passes through a segment that keeps changing, for example because of nested character references. */
     static final int MAX_PASSES = 256;
 
     private static final int CHANGES = 1;

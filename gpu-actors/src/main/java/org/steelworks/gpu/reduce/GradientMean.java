@@ -9,7 +9,7 @@ import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 
 /**
- * Adds gradients, divides by the number of leaves and sums the squares in one fused pass over memory. Tensor operators
+ * Adds gradients, divides by the number of leaves and sums the squares in one fused pass through memory. Tensor operators
  * would need one pass for each operation. Buffers are direct, little-endian fp32, used from position to limit. Each
  * element gets the exact IEEE 754 result.
  *

@@ -32,7 +32,8 @@ class ConfinedJobSystemTest {
         Path seen = folder.resolve("seen");
         Files.writeString(
                 folder.resolve("reward.sh"),
-                "echo \"${HF_TOKEN:-${AWS_SECRET_ACCESS_KEY:-none}}\" > " + seen + "\nwhile read -r line; do echo ${#line}; done\n");
+                "echo \"${HF_TOKEN:-${AWS_SECRET_ACCESS_KEY:-none}}\" > " + seen
+                        + "\nwhile read -r line; do echo ${#line}; done\n");
         Path recipe = recipe();
         Process node = startNode();
         try {
@@ -89,7 +90,7 @@ class ConfinedJobSystemTest {
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve("node.log").toFile());
         node.environment().put("HF_TOKEN", "marker");
-node.environment().put("AWS_SECRET_ACCESS_KEY", "marker");
+        node.environment().put("AWS_SECRET_ACCESS_KEY", "marker");
         return node.start();
     }
 

@@ -105,8 +105,7 @@ class ObjectStorageSystemTest {
         storage.upload(
                 Files.writeString(dir.resolve("rows.jsonl"), "{\"prompt\": \"Say yes\", \"answer\": \"yes\"}\n"),
                 bucket.resolve("rows.jsonl"));
-        Files.writeString(
-                dir.resolve("reward.sh"), "while read -r line; do echo ${#line}; done\n");
+        Files.writeString(dir.resolve("reward.sh"), "while read -r line; do echo ${#line}; done\n");
         Path recipe = Files.writeString(
                 dir.resolve("grpo.yaml"),
                 """
@@ -123,7 +122,7 @@ class ObjectStorageSystemTest {
 
         Path run = dir.resolve("run");
         steel.ok("train", recipe, "--dir", run, "--workers", 1, "--port", 0);
-        
+
         for (Path file : Steel.contents(run).keySet()) {
             assertThat(file).content(StandardCharsets.ISO_8859_1).doesNotContain(S3Server.SECRET);
         }

@@ -24,7 +24,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keeps the {@link BannedWords} out of help texts, errors, log lines, page texts and descriptions of settings. */
+/** Keeps the {@link BannedWords} out of comments, help texts, errors, log lines, page texts and descriptions of settings. */
 class MessageWordsTest {
     private static final Set<String> TEXT_FILES = Set.of("reference.conf", "words_en.properties", "words.js");
 
@@ -33,6 +33,9 @@ class MessageWordsTest {
 
     /** Consecutive comment lines are the description of one setting. */
     private static final Pattern COMMENT_OR_LINE = Pattern.compile("(?m)^(?:(?: *#.*\\n)+|.+)");
+
+    /** A Javadoc comment, or a comment on a line of its own. */
+    private static final Pattern JAVA_COMMENT = Pattern.compile("(?ms)^ *(/\\*\\*.*?\\*/|//[^\n]*)");
 
     /** Text that starts at a line of a file. */
     private record Message(Path file, long line, String text) {}
@@ -45,6 +48,19 @@ class MessageWordsTest {
 
         assertThat(literals).extracting(Message::text).contains("Getting started");
         assertNoUses(literals);
+    }
+
+    @Test
+    void shouldUseStandardWordsInComments() throws IOException {
+        List<Message> comments = new ArrayList<>();
+        for (Path file : mainFiles()) {
+            if (file.toString().endsWith(".java")) {
+                comments.addAll(lines(file, JAVA_COMMENT));
+            }
+        }
+
+        assertThat(comments).isNotEmpty();
+        assertNoUses(comments);
     }
 
     @Test

@@ -2,7 +2,7 @@ package org.steelworks.ops.cli.client;
 
 import java.io.IOException;
 import java.util.concurrent.Callable;
-import picocli.CommandLine.ArgGroup;
+import org.steelworks.ops.cli.console.CommandFailure;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -17,21 +17,20 @@ public final class ScaleCommand implements Callable<Integer> {
     @Mixin
     private JobOptions job;
 
-    @ArgGroup(multiplicity = "1")
-    private WorkerCount wanted;
+    @Parameters(index = "1", arity = "0..1", paramLabel = "N", description = "Number of workers.")
+    private Integer workersParameter;
 
-    /** The worker count, given as a parameter or as an option. */
-    private static final class WorkerCount {
-        @Parameters(index = "1", paramLabel = "N", description = "Number of workers.")
-        private Integer number;
-
-        @Option(names = "--workers", paramLabel = "N", description = "Same as the parameter N.")
-        private Integer workers;
-    }
+    @Option(names = "--workers", paramLabel = "N", description = "Same as the parameter N.")
+    private Integer workersOption;
 
     @Override
     public Integer call() throws IOException {
-        int workers = wanted.number != null ? wanted.number : wanted.workers;
+        if ((workersParameter == null) == (workersOption == null)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "give the number of workers once, as in steel scale ID N or steel scale ID --workers N");
+        }
+        int workers = workersParameter != null ? workersParameter : workersOption;
         return job.change("scale", body -> body.put("workers", workers));
     }
 }

@@ -40,8 +40,7 @@ import picocli.CommandLine.Spec;
             "    node-1: {address: ops@10.0.0.1}",
             "    gpu-2: {address: ops@10.0.0.2}",
             "",
-            "docs/guides/fleets.md describes the other keys, and the systemd unit that start and"
-                    + " stop control."
+            "docs/guides/fleets.md describes the other keys, and the systemd unit that start and" + " stop control."
         })
 public final class HostsCommand implements Runnable {
     private static final String FILE_HELP = "Inventory file, such as hosts.yaml.";

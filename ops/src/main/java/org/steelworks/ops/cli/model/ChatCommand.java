@@ -10,6 +10,7 @@ import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
@@ -47,8 +48,19 @@ public final class ChatCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(paramLabel = "MODEL", converter = HubArguments.Model.class, description = HubArguments.MODEL)
-    private Path model;
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "MODEL",
+            converter = HubArguments.Model.class,
+            description = HubArguments.MODEL)
+    private Path modelParameter;
+
+    @Option(
+            names = "--model",
+            paramLabel = "MODEL",
+            converter = HubArguments.Model.class,
+            description = "Same as the parameter MODEL.")
+    private Path modelOption;
 
     @Option(
             names = "--tokenizer",
@@ -82,6 +94,10 @@ public final class ChatCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if ((modelParameter == null) == (modelOption == null)) {
+            throw new CommandFailure(CommandFailure.USAGE, "name one model, as in steel chat MODEL");
+        }
+        Path model = modelParameter != null ? modelParameter : modelOption;
         Conversation conversation = new Conversation(system);
         ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.chosen());
         try (LanguageModel loaded = LanguageModel.load(choice, device.chosen());

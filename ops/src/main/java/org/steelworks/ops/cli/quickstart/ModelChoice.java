@@ -101,7 +101,7 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
         return (long) OwnTextRecipe.LEAVES * microBatch * sequence;
     }
 
-    /** The number of passes over the text. */
+    /** The number of passes through the text. */
     double epochs() {
         return (double) steps * tokensPerStep(microBatch, sequence) / textTokens;
     }

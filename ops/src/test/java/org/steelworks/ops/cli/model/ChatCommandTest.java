@@ -56,6 +56,15 @@ class ChatCommandTest {
     }
 
     @Test
+    void shouldTakeTheModelAsAParameterOrAnOptionButNotBoth() {
+        assertThat(CliRun.withInput("Hi\n", "chat", "--model", model, "--max-new-tokens", 8)
+                        .out())
+                .isNotBlank()
+                .isEqualTo(chat("Hi\n").out());
+        assertThat(chat("Hi\n", "--model", model).exitCode()).isEqualTo(2);
+    }
+
+    @Test
     void messagesOfSeveralLinesAndCommands() throws IOException {
         Path file = folder.resolve("said.jsonl");
 
