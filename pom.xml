@@ -28,6 +28,7 @@
   </modules>
 
   <properties>
+    <steel.target>target</steel.target>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -292,10 +293,13 @@
       <!-- -Dsteel.checks compiles with Error Prone and fails on any warning. -->
       <id>checks</id>
       <activation><jdk>[17,18)</jdk><property><name>steel.checks</name></property></activation>
-      <properties><maven.compiler.failOnWarning>true</maven.compiler.failOnWarning></properties>
+      <properties>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+        <steel.target>target/checked</steel.target>
+      </properties>
       <build>
         <!-- A separate folder, because Maven would take classes compiled without the checks as up to date. -->
-        <directory>${project.basedir}/target/checked</directory>
+        <directory>${project.basedir}/${steel.target}</directory>
         <pluginManagement>
           <plugins>
             <plugin>
