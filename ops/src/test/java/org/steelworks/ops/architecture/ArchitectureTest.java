@@ -16,9 +16,13 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.pekko.dispatch.MailboxType;
 import org.junit.jupiter.api.BeforeAll;
@@ -340,6 +344,20 @@ class ArchitectureTest {
                 .doNotHaveFullyQualifiedName("org.steelworks.core.io.Disk")
                 .should()
                 .accessField(StandardCopyOption.class, "ATOMIC_MOVE"));
+    }
+
+    /** A stale name would silently turn off the C2 compiler for a worker's inner loop. */
+    @Test
+    void shouldNameOnlyExistingCodeInTheWorkersCompilerDirectives() throws IOException {
+        String directives = Files.readString(
+                Path.of("src/main/resources/org/steelworks/ops/platform/machine/worker-compiler.json"));
+
+        assertThat(Pattern.compile("org/steelworks[\\w/]*\\w")
+                        .matcher(directives)
+                        .results()
+                        .map(name -> name.group().replace('/', '.')))
+                .isNotEmpty()
+                .allMatch(name -> code.contain(name) || code.containPackage(name));
     }
 
     private void check(ArchRule rule) {
