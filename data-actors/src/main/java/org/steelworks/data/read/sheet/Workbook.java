@@ -12,10 +12,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.zip.CRC32;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 import org.apache.commons.io.input.BoundedInputStream;
+import org.apache.commons.io.input.ChecksumInputStream;
 import org.apache.poi.poifs.filesystem.POIFSFileSystem;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.ExpansionLimit;
@@ -212,11 +214,17 @@ final class Workbook implements Closeable {
         if (entry == null) {
             throw damaged("its part " + name + " is missing");
         }
+        InputStream bounded = BoundedInputStream.builder()
+                .setInputStream(zip.getInputStream(entry))
+                .setMaxCount(entry.getSize())
+                .get();
         return new XmlPart(
                 name,
-                BoundedInputStream.builder()
-                        .setInputStream(zip.getInputStream(entry))
-                        .setMaxCount(entry.getSize())
+                ChecksumInputStream.builder()
+                        .setChecksum(new CRC32())
+                        .setExpectedChecksumValue(entry.getCrc())
+                        .setCountThreshold(entry.getSize())
+                        .setInputStream(bounded)
                         .get());
     }
 
