@@ -186,7 +186,7 @@ final class RewardProgram implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command);
         // Python would otherwise buffer the reply indefinitely
         builder.environment().put("PYTHONUNBUFFERED", "1");
-        if (confined) {
+        if (confined || NodeTokens.isProcessConfined()) {
             S3Credentials.removeFrom(builder.environment());
             NodeTokens.removeFrom(builder.environment());
         }
