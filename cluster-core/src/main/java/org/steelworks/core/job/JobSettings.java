@@ -73,7 +73,7 @@ public record JobSettings(
 
         @Override
         public String toString() {
-            return kind + " " + url + " as '" + user + "'";
+            return kind + " " + redactedUrl() + " as '" + user + "'";
         }
     }
 
