@@ -13,6 +13,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.process.WorkerActor.Command;
 
 /**
@@ -317,7 +318,7 @@ final class SlotProcess {
     }
 
     /** @param whenUp the slot's state if its process is up */
-    SlotStatus status(SlotStatus.State whenUp, String run, long generation, long step) {
+    SlotStatus status(SlotStatus.State whenUp, String run, long generation, long step, TrainSpec.Device device) {
         return new SlotStatus(
                 worker,
                 isUp() ? whenUp : state,
@@ -330,6 +331,7 @@ final class SlotProcess {
                 staleFrames,
                 nativeArrays,
                 generation,
-                step);
+                step,
+                device);
     }
 }

@@ -3,6 +3,7 @@ package org.steelworks.ops.node.process;
 import java.time.Instant;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
  * The current status of a worker slot.
@@ -17,6 +18,7 @@ import org.steelworks.core.reason.Reason;
  * @param nativeArrays the number of live tensors in the process
  * @param generation the last generation that the process was asked to enter, or 0 for none
  * @param step the last step that the coordinator reported as recorded
+ * @param device the device of the current run, or the CPU if there is no run
  */
 public record SlotStatus(
         WorkerId worker,
@@ -30,7 +32,8 @@ public record SlotStatus(
         long staleFrames,
         long nativeArrays,
         long generation,
-        long step) {
+        long step,
+        TrainSpec.Device device) {
     public enum State {
         /** The process runs but has not reported itself up. */
         STARTING,

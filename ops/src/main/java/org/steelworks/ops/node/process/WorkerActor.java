@@ -17,6 +17,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
@@ -234,7 +235,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 inRun ? SlotStatus.State.IN_RUN : free,
                 inRun ? claim.run().toString() : "",
                 run.generation(),
-                run.step()));
+                run.step(),
+                inRun && claim.setup() != null ? claim.setup().train().device() : TrainSpec.Device.CPU));
     }
 
     private final class ProcessEvents implements SlotProcess.Listener {

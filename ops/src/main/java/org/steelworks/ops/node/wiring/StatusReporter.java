@@ -8,7 +8,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.process.SlotStatus;
 import org.steelworks.ops.node.status.RunEvent;
@@ -122,7 +121,7 @@ final class StatusReporter {
                 id,
                 status.worker().node(),
                 status.pid(),
-                TrainSpec.Device.CPU.key() + ":" + status.worker().slot(),
+                status.device().key() + ":" + status.worker().slot(),
                 status.run().isEmpty() ? null : status.run(),
                 state,
                 running ? status.step() : 0,

@@ -13,6 +13,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.process.SlotStatus;
 import org.steelworks.ops.node.status.ClusterSnapshot;
@@ -27,10 +28,38 @@ class StatusReporterTest {
         StatusReporter reporter = new StatusReporter(updates::add, job -> {}, new Meters(), Clock.systemUTC());
         WorkerId worker = WorkerId.parse("n/w0");
 
-        reporter.slot(
-                new SlotStatus(worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", Reason.NONE, Instant.EPOCH, 0, 0, 0, 0));
         reporter.slot(new SlotStatus(
-                worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", Reason.NONE, Instant.EPOCH, 0, 0, 4, 120));
+                worker,
+                SlotStatus.State.IN_RUN,
+                1,
+                1,
+                0,
+                "r",
+                Reason.NONE,
+                Instant.EPOCH,
+                0,
+                0,
+                0,
+                0,
+                TrainSpec.Device.CPU));
+        reporter.slot(new SlotStatus(
+                worker,
+                SlotStatus.State.IN_RUN,
+                1,
+                1,
+                0,
+                "r",
+                Reason.NONE,
+                Instant.EPOCH,
+                0,
+                0,
+                4,
+                120,
+                TrainSpec.Device.CUDA));
+
+        assertThat(updates)
+                .map(update -> ((StatusBoard.WorkerChanged) update).worker().device())
+                .containsExactly("cpu:0", "cuda:0");
 
         assertThat(updates.stream()
                         .map(update -> ((StatusBoard.WorkerChanged) update).worker())
@@ -93,7 +122,8 @@ class StatusReporterTest {
                     counted[1],
                     counted[2],
                     0,
-                    0));
+                    0,
+                    TrainSpec.Device.CPU));
         }
         RunId run = new RunId("r");
         reporter.run(new RunNews.Stepped(run, new RunProgress(10, 0, 0, 0, 0, 1, 1)));
